@@ -241,7 +241,7 @@ mend() {
     ! cmp -s cut_off a.rfcs/rfc8601.txt || { rm a.rfcs/rfc8601.txt && code=1; }
     check_documents a.rfcs birds.rfcs
 }
-scene_verify() { network birds; mend verify --repair --rs "$rs"; }
+scene_verify() { network birds; mend verify --repair 8601 --rs "$rs"; }
 scene_update() { network birds; mend update --from birds.rfcs --trust "$signer"; }
 
 scene_trust() {

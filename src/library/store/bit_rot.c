@@ -1,6 +1,7 @@
 /* Compares fresh hashes with those that the library's peers have cached. The caller's thread. */
 #include "p2pdi/library/store/bit_rot.h"
 
+#include "doc.h"
 #include "hash_cache.h"
 
 #include "p2pdi/common/base/array.h"
@@ -115,6 +116,13 @@ bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, st
         }
     }
     return has_rotted;
+}
+
+bool bit_rot_check_doc(struct rot_check *r, const struct library_doc *doc, struct bit_rot *out)
+{
+    const struct survey_entry text = {.path = doc_from_public(doc)->name, .sha256 = doc->sha256};
+
+    return bit_rot_check_text(r, &text, out);
 }
 
 void bit_rot_check_accept(struct rot_check *r, const struct survey_entry *text)

@@ -20,7 +20,6 @@ struct doc *doc_new(const char *name, const struct doc_name *parsed, const struc
         .size_bytes = h->id.size_bytes,
         .sha256 = h->sha256,
         .mtime_s = h->id.mtime_ns / INT64_C(1000000000),
-        .has_rotted = h->has_rotted,
         .title = d->strings,
     };
     d->refs = 1;

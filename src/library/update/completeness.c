@@ -160,7 +160,7 @@ static bool is_item_missing(const struct update_item *item)
         return true;
     if (trust_is_on() && trust_check(item->file_number, NULL) == TRUST_OK)
         return !item_is_valid(item);
-    return item->is_offered_by_source && trust_allows(item->file_number, NULL) &&
+    return item->is_offered_by_source && !item->is_kept && trust_allows(item->file_number, NULL) &&
            (!item->is_intact || item->may_source_be_better);
 }
 

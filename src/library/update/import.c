@@ -128,7 +128,7 @@ static void validate_companion(struct update *u, struct update_item *item, struc
         item->may_source_be_better =
             item->is_requested_from_site; /* the site may have a newer, valid file */
     } else if (looks_older && !u->is_rfc_editor) {
-        item_refuse(u, item, "the library has a newer edition", "");
+        item_refuse(u, item, "the library has a newer edition, or one with many more entries", "");
     } else {
         item->overrides_peer_edition = looks_older && strcmp(item->library_path, item->name) != 0;
         if (edition.is_damaged)
@@ -138,11 +138,11 @@ static void validate_companion(struct update *u, struct update_item *item, struc
 }
 
 /*
- * Returns why the source's copy is worse than ours, or NULL. The source is trusted unless comparing
- * the two copies, or checking its own signed list, proves that its copy is damaged.
+ * Returns why our copy must not be replaced by the source's, or NULL. A source other than the RFC
+ * Editor may be wrong, so a copy without a flaw is replaced only if the user has named the RFC.
  */
-static const char *why_source_copy_is_worse(const struct update *u, const struct update_item *item,
-                                            struct slice theirs, struct slice ours)
+static const char *why_library_copy_stays(const struct update *u, struct update_item *item,
+                                          struct slice theirs, struct slice ours)
 {
     const struct sha256 *listed =
         u->signed_list != NULL ? sums_find(u->signed_list, item->file_number) : NULL;
@@ -157,7 +157,11 @@ static const char *why_source_copy_is_worse(const struct update *u, const struct
         return "it is a truncated version of the library's copy";
     if (both[1].evidence.flaw == FLAW_CRLF)
         return "it is identical to the library's copy except for CRLF line endings";
-    return NULL;
+    item->is_kept =
+        both[0].evidence.flaw == FLAW_NONE && !u->is_rfc_editor && !item->is_individually_requested;
+    return item->is_kept ? "it differs from the library's copy; to replace that copy, specify the "
+                           "RFC by number"
+                         : NULL;
 }
 
 /*
@@ -182,7 +186,7 @@ static void validate_text(struct update *u, struct update_item *item, struct sli
     if (why == NULL && item->library_path != NULL) {
         const enum di_err err = load_file(u->library_fd, item->library_path, &ours);
         if (err == DI_OK) {
-            why = why_source_copy_is_worse(u, item, theirs, ours.bytes);
+            why = why_library_copy_stays(u, item, theirs, ours.bytes);
         } else {
             item->may_source_be_better = err == DI_NOMEM;
             if (item->may_source_be_better)

@@ -53,8 +53,9 @@ struct update_item {
     /* The outcome for the source's copy. */
     bool is_processed;
     bool is_refused;
-    char *refusal_reason;      /* NULL if out of memory */
-    const char *hint;          /* advice for the user after a refusal */
+    bool is_kept;         /* refused only because nothing proves that the library's copy is wrong */
+    char *refusal_reason; /* NULL if out of memory */
+    const char *hint;     /* advice for the user after a refusal */
     bool may_source_be_better; /* the source's copy was not used, but may be better */
     bool is_staged;            /* in "incoming", waiting to be renamed into the library */
     bool is_installed;

@@ -5,6 +5,7 @@
 #include "edition_choice.h"
 
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/store/bit_rot.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/peer/catalog/select.h"
 #include "p2pdi/peer/discover/neighbours.h"
@@ -64,23 +65,43 @@ static void add_offers(struct edition_choice *t, const struct peer_env *env, str
     }
 }
 
+/*
+ * Returns the index of the edition with the cached hash, or 0. If more of the other peers hold our
+ * present bytes, the cache is wrong rather than the file.
+ */
+static size_t find_original(const struct edition_choice *t, const struct bit_rot *rot)
+{
+    for (size_t i = 1; i < t->candidate_count; i++) {
+        const struct edition_candidate *c = &t->candidates[i];
+        if (sha256_equal(&c->sha256, &rot->cached_sha256) &&
+            c->holder_count >= t->candidates[0].holder_count + rot->cached_offer_count)
+            return i;
+    }
+    return 0;
+}
+
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_deps *parts, uint32_t rfc)
+                                const struct copies_deps *parts, uint32_t rfc,
+                                struct rot_check *rot)
 {
     const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
     struct holding *offers = NULL;
+    struct bit_rot damage = {0};
     size_t count = 0;
 
     *t = (struct edition_choice){.rfc = rfc};
     if (doc == NULL)
         return DI_OK;
-    t->candidates[t->candidate_count++] = (struct edition_candidate){
-        .size_bytes = doc->size_bytes, .sha256 = doc->sha256, .has_bit_rot = doc->has_rotted};
+    t->candidates[t->candidate_count++] =
+        (struct edition_candidate){.size_bytes = doc->size_bytes, .sha256 = doc->sha256};
+    const bool has_rotted = rot != NULL && bit_rot_check_doc(rot, doc, &damage);
     library_doc_unref(doc);
     enum di_err err = select_offers(
         parts->catalog, &(struct rfc_numbers){.items = &rfc, .count = 1}, &offers, &count);
     if (err == DI_OK)
         add_offers(t, env, offers, neighbours_filter_offers(parts->neighbours, offers, count));
+    if (has_rotted)
+        t->original_index = find_original(t, &damage);
     free(offers);
     return err;
 }
@@ -131,6 +152,11 @@ void edition_choice_run(struct edition_choice *t, struct peer_env *env,
 {
     if (t->candidates[0].size_bytes <= VERDICT_TEXT_MAX && !examine_candidate(t, env, parts, 0))
         return;
+    if (t->original_index != 0 && examine_candidate(t, env, parts, t->original_index)) {
+        t->candidates[0].has_bit_rot = true;
+        t->winner_index = t->original_index;
+        return;
+    }
     t->winner_index = find_winner(t, env, parts, verdict_choose);
     if (t->candidates[0].evidence.flaw == FLAW_NONE)
         return;

@@ -9,6 +9,7 @@ struct edition_choice {
     uint32_t rfc;
     struct edition_candidate candidates[VERDICT_CANDIDATES_MAX];
     size_t candidate_count;
+    size_t original_index; /* the edition that our copy was before it rotted, or 0 */
     /* Set by edition_choice_run: */
     struct fetched_text texts[VERDICT_CANDIDATES_MAX];
     size_t winner_index;
@@ -25,16 +26,17 @@ struct edition_choice {
 bool edition_choice_is_same_library(const struct peer_env *env, const struct holding *h,
                                     const struct sha256 *own, bool *seen);
 /*
- * Lists the known editions of the RFC in t->candidates; none if we have no copy. May fail with
- * DI_NOMEM.
+ * Lists the known editions of the RFC in t->candidates; none if we have no copy. `rot` may be NULL.
+ * May fail with DI_NOMEM.
  */
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
-                                const struct copies_deps *parts, uint32_t rfc) DI_MUST_CHECK;
+                                const struct copies_deps *parts, uint32_t rfc,
+                                struct rot_check *rot) DI_MUST_CHECK;
 void edition_choice_fini(struct edition_choice *t);
 /*
  * Reads and fetches texts until the best edition is known, and sets t->winner_index. An edition
  * beats a flawed copy only if it has all of that copy's content, unless may_lose_content is set and
- * another edition has more holders.
+ * another edition has more holders. The original of a rotten copy beats all others.
  */
 void edition_choice_run(struct edition_choice *t, struct peer_env *env,
                         const struct copies_deps *parts, bool may_lose_content);

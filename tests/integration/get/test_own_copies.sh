@@ -35,14 +35,17 @@ folder=$at
 expect 5 tie verify "${own[@]}"
 has tie.log "RFC 8003 here differs from what others have, but the vote is tied at one copy each" \
     'RFC 8004 here differs'
-has tie.err 'cannot determine which copy is correct for 2 RFCs' 'p2pdi update' 'third peer'
-has_not tie.err --repair
+has tie.err 'p2pdi update NUMBER' 'p2pdi verify --repair NUMBER'
 expect 5 repair verify --repair --json "${own[@]}"
-has repair.log '"tie":true' "p2pdi get 8003 --from $folder"
+has repair.log '"tie":true'
+has mine/rfc8004.txt 'Mine 30 '
+# Numbers limit the check, and name the copies to replace.
+expect 0 limited verify 8001-8002 "${own[@]}"
+has limited.err 'compared 2 of 2 '
+expect 4 unknown verify 7000 "${own[@]}"
+expect 2 word verify everything "${own[@]}"
+expect 0 named verify --repair 8004 "${own[@]}"
 is_right 8003 8004
-rm mine/rfc8003.txt
-expect 0 anyway get 8003 --from "$folder" "${own[@]}"
-cmp {folder.rfcs,mine}/rfc8003.txt
 
 # The copy of 8003 here has CRLF. Two holders have only its beginning, and one has all of it.
 cp -rp folder.rfcs second.rfcs
@@ -66,4 +69,4 @@ is_right 8001 8002
 sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 freeze "${pid[whole]}"
 with_factor 1 expect 5 silent verify "${own[@]}"
-has silent.err "cannot compare with peer $at" 'try: run `p2pdi verify --repair'
+has silent.err "cannot compare with peer $at" 'p2pdi verify --repair NUMBER'

@@ -58,7 +58,7 @@ expect 5 verify verify "${own[@]}"
 has verify.log "RFC 8001 here differs from what others have, and is cut off" \
     'RFC 8004 here differs' 'RFC 8005 here differs'
 diff -r before mine
-expect 0 repair verify --repair "${own[@]}"
+expect 0 repair verify --repair 8001-8005 8004 "${own[@]}"
 is_right 8001 8002 8003 8004 8005
 for number in 8001 8004 8005; do cmp before/rfc$number.txt "$(kept repair.log $number)"; done
 

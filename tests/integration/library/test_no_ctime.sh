@@ -28,11 +28,11 @@ serve() { start_peer "$1" && offer "$1" 2; }
 stop() { say "$1" quit && ended "$1" 0; }
 offers_right() { "$P2PDI" ls --json --rs "$rs" --share none --state "$work/ls.state" 8601 | grep -F "${at##*:}" | grep -c "$(sha256sum <b.rfcs/rfc8601.txt | cut -c 1-64)" >/dev/null; }
 
-by_directory() { expect 0 update update --from b.rfcs --share a.rfcs --search=no; }
+by_directory() { expect 0 update update 8601 --from b.rfcs --share a.rfcs --search=no; }
 by_rsync() { for _ in 1 2; do expect 0 update update 8601 --from "far:$work/b.rfcs" --share a.rfcs --search=no; done; }
 by_verify() {
     serve b
-    expect 0 repair verify --repair --rs "$rs" --share a.rfcs --state "$work/other.state"
+    expect 0 repair verify --repair 8601 --rs "$rs" --share a.rfcs --state "$work/other.state"
     stop b
 }
 

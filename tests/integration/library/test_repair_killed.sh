@@ -14,7 +14,7 @@ fi
 
 offering b 8609
 document old 8609 150
-repair=(verify --repair --rs "$rs" --share mine --state "$work/state")
+repair=(verify --repair 8609 --rs "$rs" --share mine --state "$work/state")
 if [[ -n ${TRUST-} ]]; then
     signer librarian
     sign b.rfcs

@@ -71,6 +71,16 @@ touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs
 has review.log 'rfc-index.txt: cannot read the file: it is a link' 'mirror/rfc-index.txt: it belongs in'
 
+# A student's dummy files and copies of the samples are shared under any number.
+mkdir e.rfcs
+echo 'My first document.' >e.rfcs/rfc1.txt
+cp "$(dirname "$0")/../../../rfcs/rfc90001.txt" e.rfcs/rfc2.txt
+touch -d '2 minutes ago' e.rfcs/*
+start_peer e
+offer e 2
+expect 0 dummies get 1 2 --rs "$rs" --share f.rfcs --state "$work/c.state"
+diff -r e.rfcs f.rfcs
+
 # The real RFC 6312 has a misprinted heading, which no user can mend.
 document d.rfcs 6212
 mv d.rfcs/rfc{6212,6312}.txt

@@ -51,7 +51,7 @@ rot 8601
 for server in "$rs" "$rs" 127.0.0.1:1; do
     expect 5 alone verify --rs "$server" "${own[@]}"
     has alone.log 'damaged   rfc8601.txt'
-    has alone.err 'touch a.rfcs/rfc8601.txt' 'p2pdi get 8601'
+    has alone.err 'touch a.rfcs/rfc8601.txt' 'p2pdi update 8601'
     has_not alone.log 8602 8603
     for directory in a.state/peer-*; do [[ -e $directory/running ]] || rm -r "$directory"; done # of the other server
     is_right 8601
@@ -79,7 +79,7 @@ cp right/rfc8601.txt a.rfcs
 rot 8602
 expect 5 team verify --rs "$rs" "${own[@]}"
 has team.err "try: run \`p2pdi verify --repair\`"
-has_not team.err 'cannot determine'
+has_not team.log 'tied'
 expect 0 repair verify --repair --rs "$rs" "${own[@]}"
 diff -r -x .p2pdi right a.rfcs
 
@@ -96,10 +96,17 @@ for name in a b; do
     ended $name 0
 done
 
-# A signed list confirms the file without a network. It cannot speak for a file that it lacks.
+# `sign` asks before it signs a damaged file.
 ssh-keygen -q -t ed25519 -N '' -f librarian
+rot 8601
+expect 1 doubt sign --with librarian "${own[@]}"
+has doubt.log 'rfc8601.txt: its SHA-256 has changed'
+[[ ! -e a.rfcs/SHA256SUMS ]] || fail "the damaged file is signed"
+cp right/rfc8601.txt a.rfcs
+
+# A signed list confirms the file without a network. It cannot speak for a file that it lacks.
 mv a.rfcs/rfc8602.txt .
-expect 0 sign sign --json --with librarian --share a.rfcs
+expect 0 sign sign --json --with librarian "${own[@]}"
 line=$(grep '"event":"signed"' sign.log)
 mv rfc8602.txt a.rfcs
 rot 8602

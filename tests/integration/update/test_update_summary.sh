@@ -39,7 +39,8 @@ while read -r sources request library kept new replaced rest; do
         cp -a "$library" a
         # shellcheck disable=SC2086 # a list of words
         update 0 a --from "${address[$source]}" --search=no ${arguments[$request]}
-        summary_is "$source" "$new new, $replaced replaced, 0 rejected; $rest"
+        [[ $rest == *differs* ]] && rejected=1 || rejected=0
+        summary_is "$source" "$new new, $replaced replaced, $rejected rejected; $rest"
         for name in ${requested[$request]} -index; do
             [[ $name == "$kept" ]] || cmp "stick/rfc$name.txt" "a/rfc$name.txt"
         done
@@ -50,13 +51,13 @@ done <<'END'
 stick,nested,rsync,web all     empty    -    32 0 everything else is up to date
 stick,nested,rsync     all     complete -    0  0 everything else is up to date
 web                    all     complete -    0  0 30 existing RFCs were not compared with the source
-stick,nested           all     wrong    -    0  1 everything else is up to date
+stick,nested           all     wrong    8603 0  0 1 existing RFC differs from the source
 rsync                  all     wrong    8603 0  0 everything else is up to date
 web                    all     wrong    8603 0  0 30 existing RFCs were not compared with the source
 stick,nested,rsync,web range   empty    -    12 0 only the requested RFCs were checked
 stick,nested,rsync     range   complete -    0  0 only the requested RFCs were checked
 web                    range   complete -    0  0 10 existing RFCs were not compared with the source
-stick,nested           range   wrong    -    0  1 only the requested RFCs were checked
+stick,nested           range   wrong    8603 0  0 1 existing RFC differs from the source
 rsync                  range   wrong    8603 0  0 only the requested RFCs were checked
 web                    range   wrong    8603 0  0 10 existing RFCs were not compared with the source
 stick,nested,rsync,web numbers empty    -    4  0 only the requested RFCs were checked

@@ -1,11 +1,37 @@
-/* Reports RFC files that were silently corrupted on disk (bit rot), for `verify`. Main thread. */
+/* Examines RFC files that are unusable or have rotted on disk, for `verify`. Main thread. */
 #include "damage.h"
 
 #include "p2pdi/front/setup/signed_list.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+enum unusable_reason damage_unusable_reason(const char *library, uint32_t rfc)
+{
+    char path[STATE_PATH_SIZE], bytes[1 << 14];
+    struct stat st;
+    ssize_t got = 1;
+
+    snprintf(path, sizeof(path), "%s/rfc%" PRIu32 ".txt", library, rfc);
+    if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+        return UNUSABLE_NONE;
+    if (st.st_size == 0)
+        return UNUSABLE_EMPTY;
+
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (fd < 0)
+        return errno == EACCES ? UNUSABLE_FORBIDDEN : UNUSABLE_READ_ERROR;
+    for (off_t at = 0; got > 0; at += got)
+        got = pread(fd, bytes, sizeof(bytes), at);
+    (void)close(fd);
+    return got < 0 ? UNUSABLE_READ_ERROR : UNUSABLE_NOT_TEXT;
+}
 
 /* Do more of the other holders have the new hash than the cached one? */
 static bool is_new_hash_confirmed(struct peer *peer, const struct survey_entry *f,
@@ -45,8 +71,7 @@ void damage_check_file(struct damage_report *d, const struct survey_entry *f, bo
     d->last_damaged_rfc = f->file_number;
     (void)snprintf(d->last_damaged_path, sizeof(d->last_damaged_path), "%s/%s", d->library,
                    f->path);
-    signed_list_print_file_state(d->events, "damaged", f->file_number,
-                                 "its SHA-256 has changed, but its size and times have not");
+    signed_list_print_file_state(d->events, "damaged", f->file_number, BIT_ROT_PROBLEM);
 }
 
 enum cli_exit damage_report_summary(const struct damage_report *d)
@@ -60,14 +85,13 @@ enum cli_exit damage_report_summary(const struct damage_report *d)
                     d->last_damaged_rfc);
         problem_set_hint(
             &p,
-            "to accept the file as it is, run `touch %s`; to replace it, move it out of the "
-            "library and run `p2pdi get %" PRIu32 "` or `p2pdi update`",
+            "to accept the file as it is, run `touch %s`; to replace it, run `p2pdi update %" PRIu32
+            "`",
             shell_quote_path(d->last_damaged_path, "FILE").text, d->last_damaged_rfc);
     } else {
         problem_set(
             &p,
-            "to accept a file as it is, run `touch FILE`; to replace it, move it out of the "
-            "library and run `p2pdi get NUMBER` or `p2pdi update`",
+            "to accept a file as it is, run `touch FILE`; to replace it, run `p2pdi update NUMBER`",
             "the disk may be failing", "%zu files are damaged", d->damaged_count);
     }
     events_report_problem(d->events, &p);
