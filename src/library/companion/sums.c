@@ -228,11 +228,15 @@ static const char *verify_signed_text(struct slice signature, struct slice text,
         why = err == DI_INVALID ? TEXT_NOT_UTF8 : di_err_text(err);
     } else if ((err = text_decode(signature, &plain_signature)) != DI_OK) {
         why = err == DI_INVALID ? SUMS_SIGNATURE_FILE ": " TEXT_NOT_UTF8 : di_err_text(err);
-    } else if ((why = parse_signed_text(slice_of(plain_signature), slice_of(plain_text), out)) !=
-               NULL) {
-        why = explain_failure(slice_of(plain_signature), slice_of(plain_text), why);
     } else {
-        (*out)->is_converted = true;
+        struct sums *list = NULL;
+        why = parse_signed_text(slice_of(plain_signature), slice_of(plain_text), &list);
+        if (list != NULL) {
+            list->is_converted = true;
+            *out = list;
+        } else {
+            why = explain_failure(slice_of(plain_signature), slice_of(plain_text), why);
+        }
     }
     free(plain_signature);
     free(plain_text);

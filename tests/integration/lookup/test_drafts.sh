@@ -97,3 +97,14 @@ echo "an assistant cannot name a file"
 start mcp mcp
 call mcp read '{"rfc":"./draft-04.txt"}' '"isError":true'
 has_not reply.log quagga
+
+# A draft is read like an RFC: CRLF and Windows-1252 work, and other conversions are named.
+printf '\xef\xbb\xbfDraft\r\n\r\n1.  Caf\xe9\r\n\r\n   Text.\r\n' >draft-saved-00.txt
+expect 0 saved read ./draft-saved-00.txt#1 --rs "$rs"
+has saved.log 'Café'
+printf 'Draft\r\r1.  Use\r' >draft-saved-00.txt
+expect 2 saved read ./draft-saved-00.txt --rs "$rs"
+has saved.err 'CR line endings'
+printf 'Draft\n\n1.  Use\n' | iconv -t UTF-16LE >draft-saved-00.txt
+expect 2 saved read ./draft-saved-00.txt --rs "$rs"
+has saved.err 'UTF-16'

@@ -101,9 +101,8 @@ static void diagnose_key_file(const struct sign_key *key, struct problem *p)
         set_key_problem(
             key, "it is a public key, and no SSH agent could sign with it",
             "pass the private key (the file without .pub) to --with, or load it with ssh-add", p);
-    else if (content_check_is_utf16(raw))
-        fail_with_fix_command(key, conversion, "dos2unix", p);
-    else if (strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
+    else if (!content_check_is_utf16(raw) &&
+             strncmp(seen.head, PRIVATE_KEY_HEADER, strlen(PRIVATE_KEY_HEADER)) != 0)
         fail_needs_other_key(key,
                              content_check_reject_reason(&seen) != NULL
                                  ? content_check_reject_reason(&seen)
