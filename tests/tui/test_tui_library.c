@@ -220,6 +220,24 @@ TEST(the_answer_of_a_search_fits_the_screen)
     vt_stop(&v);
 }
 
+TEST(a_search_for_keywords_names_five_rfcs_on_a_small_screen)
+{
+    struct vt v;
+    int named = 0;
+
+    run(&v, 80, "full", "search more to say");
+    vt_wait(&v, "to list more");
+    for (int row = 0; row < 24; row++) {
+        char line[VT_LINE];
+
+        vt_row(&v, row, line);
+        if (strncmp(line, "RFC ", 4) == 0)
+            named++;
+    }
+    vt_assert(&v, named >= 5);
+    vt_stop(&v);
+}
+
 TEST(a_wait_for_a_holder_is_named_and_can_be_ended)
 {
     struct vt rs, peer, v;

@@ -1,11 +1,12 @@
 /*
  * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, a few
- * for a snippet, and one for each further section. If the query is a question, fewer sections are
+ * for a snippet, and one for each further section. For keywords, hits are shortened until five fit. If the query is a question, fewer sections are
  * shown, but with complete sentences. No line is wider than the terminal, so each line is one row.
  * Main thread.
  */
 #include "hit_lines.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/setup/lookup_session.h"
 #include "p2pdi/ui/widget/cells.h"
@@ -21,6 +22,8 @@
 #define WIDE_COLUMNS 72     /* minimum columns to show the full status */
 #define TALL_ROWS 36        /* minimum rows to show two lines per snippet */
 #define BEST_SNIPPET_ROWS 5 /* maximum rows for the snippet of the best hit */
+#define NAMED_HITS 5        /* for keywords, how many hits should fit on the screen */
+#define BRIEF_ROWS 3        /* rows of a hit without a snippet, including the empty row */
 #define ANSWER_HITS 3       /* for a question, how many top hits may show full sentences */
 
 struct row_writer {
@@ -34,7 +37,7 @@ enum quote_extent { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_SNIPPET };
 
 /* How much of a hit is shown. */
 struct hit_layout {
-    size_t snippet_rows;
+    size_t snippet_rows;       /* if 0, a hit that is not quoted has only its first two rows */
     bool has_further_sections; /* also list the sections after the best one */
     enum quote_extent
         quote_extents[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
@@ -161,6 +164,8 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
     append_cell(s, "", OUTPUT_BOLD, false, name);
     end_row(s);
     append_attributes(s, hit);
+    if (layout.snippet_rows == 0 && layout.quote_extents[0] == QUOTE_NONE)
+        return;
     for (size_t i = 0; i < hit->section_count; i++) {
         const struct hit_section *section = &hit->sections[i];
         const bool is_truncated = layout.quote_extents[i] == QUOTE_NONE;
@@ -256,6 +261,26 @@ static void plan_quotes(const struct row_writer *s, const struct search_results 
     } while (choose_next_section(&c, r, layouts));
 }
 
+/*
+ * Shortens the layout of the next hit until `reserved` of the rows remain for later hits. The best
+ * hit always keeps a snippet and its warnings.
+ */
+static struct hit_layout shorten_to_fit(const struct row_writer *s, const struct search_hit *hit,
+                                        struct hit_layout layout, size_t reserved, size_t rows)
+{
+    const bool is_best = s->row_count == 0;
+    const size_t rows_min = is_best ? 1 : 0;
+    const size_t spared = is_best ? 1 : 0; /* no empty row precedes the best hit */
+
+    while ((layout.has_further_sections || layout.snippet_rows > rows_min) &&
+           s->row_count + count_rows(*s, hit, layout) - spared + reserved > rows) {
+        if (!layout.has_further_sections)
+            layout.snippet_rows--;
+        layout.has_further_sections = false;
+    }
+    return layout;
+}
+
 size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows)
 {
     const struct hit_layout best = {.snippet_rows = BEST_SNIPPET_ROWS,
@@ -264,6 +289,7 @@ size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t 
                                      .has_further_sections = true};
     struct hit_layout planned[ANSWER_HITS] = {0};
     struct row_writer s = {.out = out, .query = &r->query, .cells_left = (int)output_columns()};
+    const size_t named = r->query.is_question ? 0 : DI_MIN(r->count, (size_t)NAMED_HITS);
 
     if (r->query.is_question && r->count > 0) {
         plan_quotes(&s, r, rows, QUOTE_SENTENCE, planned);
@@ -274,6 +300,8 @@ size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t 
 
         if (i < ANSWER_HITS && planned[i].quote_extents[0] != QUOTE_NONE)
             layout = planned[i];
+        else if (i < named)
+            layout = shorten_to_fit(&s, &r->hits[i], layout, (named - 1 - i) * BRIEF_ROWS, rows);
         else if (s.row_count + count_rows(s, &r->hits[i], layout) - (i == 0 ? 1 : 0) > rows)
             layout = (struct hit_layout){.snippet_rows = 1};
         if (i > 0 && s.row_count + count_rows(s, &r->hits[i], layout) > rows)
