@@ -5,7 +5,6 @@
 #include "p2pdi/rfc/extract/requirements.h"
 
 #include "p2pdi/common/base/minmax.h"
-#include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
@@ -226,6 +225,34 @@ static size_t list_end(const struct requirement_scanner *f)
     return end;
 }
 
+/*
+ * Records where the list's items begin. The list ends before the line `end`, and appears in r->text
+ * from `offset`.
+ */
+static void find_items(const struct requirement_scanner *f, size_t end, size_t offset,
+                       struct rfc_requirement *r)
+{
+    const size_t len = strlen(r->text);
+    size_t outer_indent = SIZE_MAX;
+    char before[TEXT_SIZE];
+
+    for (const struct rfc_block *b = f->block + 1;
+         b < f->blocks_end && b->line < end && r->item_count < RFC_REQUIREMENT_ITEMS_MAX; b++) {
+        if (b->marker_len == 0 &&
+            scan_word(line_after_indent(&f->text->lines[b->line]), "* |o |- ") == 0)
+            continue;
+        join_lines(f->text, f->end_line, b->line, before, sizeof(before));
+        size_t at = offset + strlen(before);
+
+        if (at + 8 >= TEXT_SIZE || at >= len) /* the text is truncated before this item */
+            return;
+        at += strspn(r->text + at, " ");
+        outer_indent = DI_MIN(outer_indent, (size_t)b->indent);
+        r->items[r->item_count++] =
+            (struct rfc_requirement_item){(uint16_t)at, .is_nested = b->indent > outer_indent};
+    }
+}
+
 static void report_requirement(const struct requirement_scanner *f, const char *sentence,
                                bool has_lead_in, bool is_open)
 {
@@ -245,6 +272,7 @@ static void report_requirement(const struct requirement_scanner *f, const char *
     if (is_open && (end = list_end(f)) > f->end_line && n + 8 < TEXT_SIZE) {
         text[n++] = ' ';
         join_lines(f->text, f->end_line, end, text + n, TEXT_SIZE - n);
+        find_items(f, end, n, &r);
         n += strlen(text + n);
     }
     if (n + 8 >= TEXT_SIZE)
@@ -392,36 +420,4 @@ enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_sec
     free(view.lines);
     free(f.errata_places);
     return err == DI_OK && rfc_text_is_cancelled(t, 0) ? DI_CANCELLED : err;
-}
-
-/* ---- Markdown -------------------------------------------------------------------------------- */
-
-static void append_markdown(struct buf *out, const char *text)
-{
-    for (const char *s = text; *s != '\0'; s++) {
-        /* Brackets alone do not form a link, and "_" within a word is not emphasis. */
-        const bool is_harmless = *s == '_' && s > text && is_alnum(s[-1]) && is_alnum(s[1]);
-
-        if ((strchr("\\`*_<&~$", *s) != NULL && !is_harmless) ||
-            (*s == '(' && s > text && s[-1] == ']'))
-            buf_append_char(out, '\\');
-        buf_append_char(out, *s);
-    }
-}
-
-void rfc_requirement_markdown(struct buf *out, const struct rfc_requirement *r)
-{
-    buf_append_str(out, "- [ ] ");
-    append_markdown(out, rfc_short_name(r->rfc).text);
-    if (r->section != NULL) {
-        const bool has_number = r->section->number[0] != '\0';
-
-        buf_append_char(out, has_number ? '#' : ' ');
-        append_markdown(out, has_number ? r->section->number : r->section->title);
-    }
-    buf_append_str(out, ": ");
-    append_markdown(out, r->text);
-    for (size_t i = 0; i < r->erratum_count; i++)
-        buf_printf(out, " **(verified erratum %u)**", r->errata[i]);
-    buf_append_char(out, '\n');
 }

@@ -114,3 +114,25 @@ TEST(the_words_of_the_text_are_no_markup)
            "- [ ] 100#1: It MUST send \\<b>, \\*x\\*, \\`y\\`, \\_z\\_, max_age, \\&lt; [HTTP] and "
            "![a]\\(b).\n");
 }
+
+TEST(the_items_of_a_list_get_lines_of_their_own)
+{
+    static const char body[] = "   A keeper MUST do one of these:\n\n"
+                               "   *  trim the wick, which is a long\n      and dull task;\n\n"
+                               "   *  fill the tank:\n\n"
+                               "      1.  open the *cap*,\n\n"
+                               "      2.  pour.\n\n"
+                               "   A keeper MAY rest.\n";
+
+    expect(body, "", &(struct rfc_notes){0}, add_markdown,
+           "- [ ] 100#1: A keeper MUST do one of these:\n"
+           "  - trim the wick, which is a long and dull task;\n"
+           "  - fill the tank:\n"
+           "    - 1\\. open the \\*cap\\*,\n"
+           "    - 2\\. pour.\n"
+           "- [ ] 100#1: A keeper MAY rest.\n");
+    expect(body, "", &(struct rfc_notes){0}, add_plain,
+           "1|MUST|A keeper MUST do one of these: * trim the wick, which is a long and dull task; "
+           "* fill the tank: 1. open the *cap*, 2. pour.\n"
+           "1|MAY|A keeper MAY rest.\n");
+}

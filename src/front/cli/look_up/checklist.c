@@ -13,6 +13,7 @@ struct checklist {
     struct events *events;
     struct buf out;
     const struct rfc_notes *notes;
+    const struct rfc_section *last_section; /* the section whose heading was written last */
     bool is_unchecked;
 };
 
@@ -21,6 +22,11 @@ static void add_requirement(void *arg, const struct rfc_requirement *r)
     struct checklist *c = arg;
 
     if (!c->events->json) {
+        if (r->section != NULL && r->section != c->last_section) {
+            buf_append_str(&c->out, c->out.len > 0 ? "\n" : "");
+            rfc_requirement_markdown_heading(&c->out, r);
+        }
+        c->last_section = r->section;
         rfc_requirement_markdown(&c->out, r);
         return;
     }
@@ -29,6 +35,7 @@ static void add_requirement(void *arg, const struct rfc_requirement *r)
     json_write_text(&c->out, "section", r->section == NULL ? "" : r->section->number);
     json_write_text(&c->out, "level", r->level);
     json_write_text(&c->out, "text", r->text);
+    json_write_text(&c->out, "section_title", r->section == NULL ? "" : r->section->title);
     json_write_numbers(&c->out, "errata", r->errata, r->erratum_count);
     rfc_notes_standing_json(&c->out, c->notes);
     if (c->is_unchecked)
