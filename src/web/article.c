@@ -341,7 +341,7 @@ static void put_table_of_contents(const struct article *a)
         html_printf(a->out, "%s%s %s</a></li>\n", s->number, s->number[0] != '\0' ? "." : "",
                     s->title);
     }
-    html_printf(a->out, "</ol></nav><span id=\"stay\"></span>\n");
+    html_printf(a->out, "</ol></nav>\n");
 }
 
 static enum di_err put_article(struct article *a, const struct rfc_block *blocks, size_t count)

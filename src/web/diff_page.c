@@ -11,7 +11,8 @@ static void put_location(struct buf *out, const struct rfc_finding *location, bo
 {
     html_printf(out, "<a href=\"%u", location->rfc);
     markup_fragment(out, location->section);
-    html_printf(out, "\">%u#%s</a>", location->rfc, location->section);
+    html_printf(out, "\">%u%s%s</a>", location->rfc, location->section[0] != '\0' ? "#" : "",
+                location->section);
     if (location->title[0] != '\0' && (has_title || location->section[0] == '\0'))
         html_printf(out, " %s", location->title);
 }
@@ -61,6 +62,18 @@ static void put_marked_diff(struct buf *out, const char *s)
     html_printf(out, "</div>\n");
 }
 
+/* Returns the word for a kind of change that the summaries use. */
+static const char *change_label(const char *type)
+{
+    static const char *const labels[][2] = {
+        {"came", "added"}, {"went", "removed"}, {"level", "changed level"}};
+
+    for (size_t i = 0; i < sizeof labels / sizeof labels[0]; i++)
+        if (strcmp(type, labels[i][0]) == 0)
+            return labels[i][1];
+    return type;
+}
+
 /* Writes the tag for the kind of change. In the overview it links to the section's comparison. */
 static void put_change_tag(struct buf *out, const struct page_request *v,
                            const struct rfc_diff_item *item)
@@ -68,7 +81,8 @@ static void put_change_tag(struct buf *out, const struct page_request *v,
     const struct rfc_finding *old = &item->old_location;
 
     if (item->kind != RFC_DIFF_ROW || old->rfc == 0) {
-        html_printf(out, "<span class=\"tag %s\">%s</span> ", item->change_type, item->change_type);
+        html_printf(out, "<span class=\"tag %s\">%s</span> ", item->change_type,
+                    change_label(item->change_type));
         return;
     }
     html_printf(out, "<a class=\"tag %s\" href=\"%u-diff?section=", item->change_type, old->rfc);

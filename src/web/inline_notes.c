@@ -83,14 +83,14 @@ void inline_notes_put_erratum(struct buf *out, const struct rfc_erratum_place *p
 
     if (marks != NULL)
         word_diff_mark_changes(before, after, marks, after_marks);
-    if (place->is_repeated) /* an id must be unique */
-        html_printf(out, "<details class=\"erratum");
-    else
-        html_printf(out, "<details id=\"erratum-%u\" class=\"erratum", e->id);
+    html_printf(out, "<details class=\"erratum");
     html_printf(out, e->state == RFC_ERRATUM_VERIFIED ? " verified\" open>" : "\">");
     html_printf(out, e->is_technical ? "<summary>" : "<summary class=\"editorial\">");
     html_printf(out, "Erratum %u: %s, %s</summary>", e->id, rfc_erratum_state_text(e->state),
                 e->is_technical ? "technical" : "editorial");
+    /* A browser expands the element only for a target inside it. An id must be unique. */
+    if (!place->is_repeated)
+        html_printf(out, "<div id=\"erratum-%u\"></div>", e->id);
     put_quote(out, "The RFC says:", before, marks, "del");
     put_quote(out, "It should say:", after, after_marks, "ins");
     if (notes.n > 0)

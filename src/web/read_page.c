@@ -144,7 +144,9 @@ static void put_status_bar(struct buf *out, const struct read_page_state *r)
         html_printf(out, "</span> ");
     }
     if (r->doc->text != NULL && r->doc->text->section_count > 0)
-        html_printf(out, "<a class=\"to-contents\" href=\"#contents\">Contents</a>");
+        html_printf(
+            out,
+            "<span id=\"stay\"></span><a class=\"to-contents\" href=\"#contents\">Contents</a>");
     html_printf(out, "</div>\n");
 }
 

@@ -159,6 +159,8 @@ static bool classify_change(struct section_pair *p, struct diff_word_counts w)
         SET_SUMMARY(head, "heading only");
     } else if (has_same_words) {
         head->change_type = "same";
+    } else if (w.before_count == 0) {
+        SET_SUMMARY(head, "%zu word%s added", w.after_count, w.after_count == 1 ? "" : "s");
     } else if (is_similar) {
         SET_SUMMARY(head, "%zu of %zu words removed, %zu added", w.before_count - w.unchanged_count,
                     w.before_count, w.after_count - w.unchanged_count);
