@@ -1,5 +1,6 @@
 /* Queries that need the full-text index. Runs on the calling thread. */
 #include "lookup_impl.h"
+#include "unsearched.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -88,7 +89,7 @@ static enum di_err run_search(struct lookup *c, struct search_job *s)
 }
 
 /*
- * Asks the peers whether the hits have been updated. A hit's holder may not have rfc-index.txt, and
+ * Asks the peers for the hits' statuses, and whether they have been updated. A hit's holder may not have rfc-index.txt, and
  * the other peers' holdings show only what is obsolete.
  */
 static void add_standings(struct lookup *c, struct remote_peers *o, struct search_results *r)
@@ -99,11 +100,17 @@ static void add_standings(struct lookup *c, struct remote_peers *o, struct searc
     for (size_t i = 0; o != NULL && i < o->count; i++)
         has_index |= o->items[i].holdings.index_date_s != 0;
     for (size_t i = 0; i < r->count && has_index; i++)
-        if (!r->hits[i].has_rfc_index && !r->hits[i].is_obsolete)
+        if (!r->hits[i].has_rfc_index)
             (void)number_set_add(&unsure, r->hits[i].rfc);
     if (unsure.count > 0)
         lookup_request_briefs(c, o, &(struct briefs_query){.rfcs = &unsure}, &peer_briefs);
     for (struct search_hit *hit = r->hits; hit != NULL && hit < r->hits + r->count; hit++) {
+        const struct brief brief = briefs_get(&peer_briefs, hit->rfc);
+        if (brief.rfc != 0 && (brief.status != hit->status || hit->year == 0)) {
+            hit->status = briefs_better_status(brief.status, hit->status);
+            hit->year = brief.year != 0 ? brief.year : hit->year;
+            hit->is_unchecked |= c->is_trusting;
+        }
         if (briefs_standing(&peer_briefs, hit->rfc) > hit->standing) {
             hit->standing = briefs_standing(&peer_briefs, hit->rfc);
             hit->is_unchecked |= c->is_trusting;
@@ -136,6 +143,8 @@ static enum di_err query_search(struct lookup *c, void *arg)
         return err;
     c->gap_flags->has_searched_index = true;
     c->gap_flags->has_skipped_peers |= s->sources.peers != NULL && c->peer_count > PEER_SAMPLE_MAX;
+    if (s->sources.peers != NULL)
+        unsearched_record(c);
     apply_signed_list(c, &s->sources, s->results);
     add_standings(c, s->sources.peers, s->results);
     return s->results->has_searched ? DI_OK : s->local_libraries[0]->index_err;

@@ -75,4 +75,7 @@ struct peer {
     size_t offered_count, skipped_count;
 };
 
+/* Implements addon_host.refresh_catalog (search_peers.c). */
+bool peer_refresh_catalog(struct peer *p);
+
 #endif

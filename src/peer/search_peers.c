@@ -1,5 +1,5 @@
 /*
- * Decides which peers may receive the user's search queries. This is the only such check in a
+ * Finds the peers for a search or a page, and decides which may receive the user's queries. This is the only such check in a
  * running peer; commands use the one in front/setup/cmd_context.c. Any thread.
  *
  * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
@@ -9,7 +9,49 @@
 #include "peer_impl.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
+
+struct neighbour_census {
+    struct neighbours *neighbours;
+    size_t count;
+    bool has_unknown_index; /* a neighbour that should be reachable has never responded */
+};
+
+static bool count_neighbour(void *arg, const struct wire_peer_row *row)
+{
+    struct neighbour_census *c = arg;
+    const struct neighbour_history history = neighbours_history(c->neighbours, &row->addr);
+    c->count++;
+    if (!history.has_responded && !history.is_firewalled && !row->is_dead)
+        c->has_unknown_index = true;
+    return true;
+}
+
+static struct neighbour_census take_census(struct peer *p)
+{
+    struct neighbour_census c = {.neighbours = p->neighbours};
+    neighbours_walk(p->neighbours, count_neighbour, &c);
+    return c;
+}
+
+/* Asks the servers for peers. Returns false if none has responded, and no peer is known either. */
+static bool refresh_neighbours(struct peer *p)
+{
+    const bool has_server = p->env.cfg.rs_count > 0 || p->env.cfg.rs_names != NULL;
+    return purpose_query_servers(&p->queries, LIST_FOR_READER) == DI_OK || !has_server ||
+           take_census(p).count > 0;
+}
+
+bool peer_refresh_catalog(struct peer *p)
+{
+    if (!refresh_neighbours(p))
+        return false;
+    const struct query all = purpose_make_query(ASK_FOR_READER, clock_mono_us());
+    if (query_many(&p->queries, &all) != DI_OK)
+        log_write(LOG_DEBUG, "no other peer has sent its index");
+    return !take_census(p).has_unknown_index;
+}
 
 struct search_peer_walk {
     struct peer *peer;
@@ -38,12 +80,13 @@ bool peer_walk_search_peers(struct peer *p,
     if (p->env.cfg.is_search_private)
         return true;
     if (net_keys_are_used()) {
+        const bool has_list = take_census(p).count > 0 || refresh_neighbours(p);
         neighbours_walk(p->neighbours, visit, arg);
-        return true;
+        return has_list;
     }
     registrar_want_full_lists(p->registrar);
     /* If this fails, no peer counts as freshly listed, and so no peer gets the query. */
-    (void)purpose_query_servers(&p->queries, LIST_FOR_READER);
+    const bool has_list = refresh_neighbours(p);
     neighbours_walk(p->neighbours, visit_if_listed, &h);
-    return !h.has_skipped;
+    return has_list && !h.has_skipped;
 }

@@ -13,7 +13,9 @@
 #define NEWEST_COUNT 12
 #define PAGE_ROWS 100
 #define NUMBERS_STEP 1000
-#define NUMBER_LINKS_MAX 40 /* maximum links under "By number" on the front page */
+#define NUMBER_LINKS_MAX 40    /* maximum links under "By number" on the front page */
+#define REMOTE_BRIEFS_MAX 1000 /* more are requested from peers only if a filter needs them */
+#define LIST_TITLE_SIZE 400
 #define YEAR_FIRST 1968
 #define YEAR_COUNT 200
 
@@ -28,7 +30,8 @@ struct rfc_listing {
         bool is_local;
     } * entries;
     size_t count, local_count;
-    size_t hidden_count; /* RFCs omitted because other titles match the filter better */
+    size_t undescribed_count; /* RFCs of other peers whose year and status are unknown */
+    size_t hidden_count;      /* RFCs omitted because other titles match the filter better */
     struct lookup_gaps gaps;
 };
 
@@ -44,8 +47,28 @@ static bool add_card_rfc(void *local, const struct card_brief *card)
     return true;
 }
 
-/* The caller frees s->entries, even on failure. */
-static enum di_err listing_fill(struct rfc_listing *s, const struct render_context *source)
+/* Asks the peers for the briefs of their RFCs that the local metadata does not cover. */
+static enum di_err add_remote_briefs(struct rfc_listing *s, const struct render_context *source,
+                                     bool is_filtered, struct briefs *briefs)
+{
+    struct number_set missing = {0};
+    enum di_err err = DI_OK;
+    for (const struct listing_entry *b = s->entries; b < s->entries + s->count; b++)
+        if (!b->is_local && briefs_get(briefs, b->rfc).rfc == 0)
+            (void)number_set_add(&missing, b->rfc);
+    if (missing.count > 0 && (is_filtered || missing.count <= REMOTE_BRIEFS_MAX))
+        err = lookup_briefs(source->lookup, &(struct briefs_query){.rfcs = &missing}, briefs,
+                            &s->gaps);
+    for (size_t i = 0; i < missing.count; i++)
+        if (briefs_get(briefs, missing.numbers[i]).rfc == 0)
+            s->undescribed_count++;
+    number_set_fini(&missing);
+    return err;
+}
+
+/* is_filtered: the caller selects by year or status. It frees s->entries, even on failure. */
+static enum di_err listing_fill(struct rfc_listing *s, const struct render_context *source,
+                                bool is_filtered)
 {
     struct number_set local = {0}, all = {0};
     struct rfc_numbers elsewhere = {0};
@@ -73,6 +96,8 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct render_conte
     err = lookup_briefs(source->lookup,
                         &(struct briefs_query){.first_rfc = 1, .last_rfc = RFC_NUMBER_MAX}, &briefs,
                         &s->gaps);
+    if (err == DI_OK)
+        err = add_remote_briefs(s, source, is_filtered, &briefs);
     for (struct listing_entry *b = s->entries; b < s->entries + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
@@ -151,6 +176,15 @@ static void put_entry(struct buf *out, const struct render_context *source,
         html_printf(out, "no local plain-text copy ");
     put_status_tags(out, b->status, b->standing, b->year);
     html_printf(out, "</span></li>\n");
+}
+
+static void put_listing_notices(struct buf *out, const struct render_context *source,
+                                const struct rfc_listing *s)
+{
+    if (source->has_unknown_holdings)
+        html_printf(out, "<p class=\"notice\">Note: RFCs on other peers may be missing, because a "
+                         "peer or the registration server is not responding.</p>\n");
+    put_gap_notices(out, &s->gaps);
 }
 
 static void put_parameter(struct buf *out, const char *name, const char *value)
@@ -262,7 +296,7 @@ static void put_front_page(struct buf *out, const struct render_context *source,
         html_printf(out, " held by other peers.");
     }
     html_printf(out, "</p>\n");
-    put_gap_notices(out, &s->gaps);
+    put_listing_notices(out, source, s);
     if (s->count == 0) {
         html_printf(
             out, "<p class=\"notice\">This peer has no RFCs yet and has not found any on "
@@ -286,7 +320,7 @@ enum di_err front_page(const struct page_request *v, const struct render_context
                        struct buf *out)
 {
     struct rfc_listing s;
-    enum di_err err = listing_fill(&s, source);
+    enum di_err err = listing_fill(&s, source, false);
     (void)v;
     if (err == DI_OK)
         put_front_page(out, source, &s);
@@ -295,6 +329,11 @@ enum di_err front_page(const struct page_request *v, const struct render_context
 }
 
 /* ---- lists ----------------------------------------------------------------------------------- */
+
+static bool filters_by_brief(const struct page_request *v)
+{
+    return v->year != 0 || v->since_year != 0 || v->has_status;
+}
 
 static void put_page_link(struct buf *out, const struct page_request *v, uint32_t first,
                           const char *rel, const char *text)
@@ -305,20 +344,35 @@ static void put_page_link(struct buf *out, const struct page_request *v, uint32_
     html_printf(out, "\" rel=\"%s\">%s</a>\n", rel, text);
 }
 
+/* Writes a title that names each filter, such as "RFCs by Postel since 1990: Historic". */
+static void write_list_title(const struct page_request *v, char out[LIST_TITLE_SIZE])
+{
+    struct buf text;
+    buf_init(&text, LIST_TITLE_SIZE);
+    buf_append_str(&text, "RFCs");
+    if (v->title[0] != '\0')
+        buf_printf(&text, " matching \"%s\"", v->title);
+    if (v->author[0] != '\0')
+        buf_printf(&text, " by %s", v->author);
+    if (v->year != 0)
+        buf_printf(&text, " from %u", v->year);
+    if (v->since_year != 0)
+        buf_printf(&text, " since %u", v->since_year);
+    if (v->has_status)
+        buf_printf(&text, ": %s", rfc_status_text(v->status));
+    (void)text_sanitise(out, LIST_TITLE_SIZE, buf_slice(&text));
+    buf_fini(&text);
+}
+
 static void put_list(struct buf *out, const struct page_request *v,
                      const struct render_context *source, const struct rfc_listing *s)
 {
-    char title[64], year[24] = "";
+    char title[LIST_TITLE_SIZE];
     size_t first = 0;
     while (first < s->count && s->entries[first].rfc < v->first_rfc)
         first++;
     size_t end = s->count - first > PAGE_ROWS ? first + PAGE_ROWS : s->count;
-    if (v->year != 0)
-        (void)snprintf(year, sizeof year, " from %u", v->year);
-    if (v->has_status)
-        (void)snprintf(title, sizeof title, "RFCs%s: %s", year, rfc_status_text(v->status));
-    else
-        (void)snprintf(title, sizeof title, "RFCs%s", year);
+    write_list_title(v, title);
     const struct site_page page = {.title = title, .root_path = "./"};
     site_begin(out, &page);
     html_printf(out, "<main id=\"main\"><h1>%s</h1>\n", title);
@@ -340,7 +394,12 @@ static void put_list(struct buf *out, const struct page_request *v,
             "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
             "include them, add <code>*</code> to your search term.</p>\n",
             s->hidden_count);
-    put_gap_notices(out, &s->gaps);
+    if (filters_by_brief(v) && s->undescribed_count > 0) {
+        html_printf(out, "<p class=\"notice\">Note: the year and status of ");
+        site_write_count(out, s->undescribed_count, "RFC");
+        html_printf(out, " on other peers are unknown, so this list may be incomplete.</p>\n");
+    }
+    put_listing_notices(out, source, s);
     html_printf(out, "<nav class=\"pages\" aria-label=\"Pages\">\n");
     if (first > 0)
         put_page_link(out, v, s->entries[first > PAGE_ROWS ? first - PAGE_ROWS : 0].rfc, "prev",
@@ -390,7 +449,7 @@ enum di_err list_page(const struct page_request *v, const struct render_context 
     struct rfc_listing s;
     struct number_set author_rfcs = {0};
     size_t kept = 0;
-    enum di_err err = listing_fill(&s, source);
+    enum di_err err = listing_fill(&s, source, filters_by_brief(v));
     if (err == DI_OK && v->author[0] != '\0')
         err = lookup_by_author(source->lookup, v->author, &author_rfcs, &s.gaps);
     for (size_t i = 0; i < s.count; i++)

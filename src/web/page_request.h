@@ -42,7 +42,8 @@ struct render_context {
     struct rfc_cancel cancel; /* fires when the peer stops or the page's deadline passes */
     struct library *library;
     struct catalog *catalog;
-    bool has_second_library; /* if so, its RFCs are accessible only through `lookup` */
+    bool has_second_library;   /* if so, its RFCs are accessible only through `lookup` */
+    bool has_unknown_holdings; /* a server or peer is silent, so the catalog may be incomplete */
     /* The requested RFC. With NEEDS_TEXT, it includes the text if any peer holds it. */
     struct lookup_rfc *doc;
 };

@@ -27,20 +27,21 @@ static bool is_cancelled(void *arg)
 
 /* ---- other peers ----------------------------------------------------------------------------- */
 
-/* Do other peers hold documents that are missing locally? */
+/* Might other peers hold documents that are missing locally? */
 static bool check_peers_for_missing_rfcs(struct renderer *w)
 {
     struct catalog_counts n;
     int64_t began_us = clock_mono_us();
-    if (began_us >= *w->refresh_due_us) {
-        w->host->refresh_catalog(w->host->arg);
+    if (began_us >= w->refresh->due_us) {
+        w->refresh->is_incomplete = !w->host->refresh_catalog(w->host->arg);
         const int64_t now_us = clock_mono_us();
         const int64_t pause_us =
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
-        *w->refresh_due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
+        w->refresh->due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
     catalog_count(w->host->catalog, &n);
-    return n.document_count > n.held_count;
+    w->has_unknown_holdings = w->refresh->is_incomplete && n.held_count < LOOKUP_FULL_LIBRARY_TEXTS;
+    return n.document_count > n.held_count || w->has_unknown_holdings;
 }
 
 static void trace_message(void *arg, bool received, const struct addr *remote, const char *bytes,
@@ -200,6 +201,7 @@ enum di_err renderer_render_page(struct renderer *w, const struct page_request *
                                     .catalog = w->host->catalog};
     w->deadline_us = deadline_us;
     enum di_err err = new_page_lookup(w, v, &source.lookup);
+    source.has_unknown_holdings = w->has_unknown_holdings;
     if (err == DI_OK && (v->route->needs & NEEDS_TEXT))
         err = find_text(&source, out);
     if (err == DI_OK)

@@ -9,14 +9,21 @@
 
 #include <stdatomic.h>
 
+/* What the rendering threads know about the latest refresh of the other peers' holdings. */
+struct catalog_refresh {
+    _Atomic(int64_t) due_us; /* when to repeat it */
+    _Atomic(bool) is_incomplete;
+};
+
 /* The state of one rendering thread. All but the first four members start as zero. */
 struct renderer {
     const struct addon_host *host;
-    struct indexer *indexer;          /* NULL if this peer has no full-text index */
-    _Atomic(int64_t) *refresh_due_us; /* when to refresh the other peers' holdings; shared */
+    struct indexer *indexer; /* NULL if this peer has no full-text index */
+    struct catalog_refresh *refresh;
     bool queries_peers;
-    int64_t deadline_us;          /* deadline of the current page */
-    bool peers_have_missing_rfcs; /* recomputed for each page */
+    int64_t deadline_us; /* deadline of the current page */
+    /* Recomputed for each page. */
+    bool has_unknown_holdings, peers_have_missing_rfcs;
     _Atomic(bool)
         is_stopping; /* set by any thread; cancels this and all later pages (DI_CANCELLED) */
 };

@@ -76,7 +76,7 @@ struct web {
     struct indexer *indexer; /* NULL if this peer has no full-text index */
     struct page_cache cache;
     _Atomic(uint64_t) unsent_bytes;
-    _Atomic(int64_t) refresh_due_us; /* see struct renderer */
+    struct catalog_refresh refresh;
     struct render_lane lanes[RENDER_LANE_COUNT];
 
     struct lock lock; /* guards the fields below */
@@ -331,7 +331,7 @@ static void init_lane(struct web *w, struct render_lane *l, bool queries_peers)
         t->lane = l;
         t->renderer = (struct renderer){.host = &w->host,
                                         .indexer = w->indexer,
-                                        .refresh_due_us = &w->refresh_due_us,
+                                        .refresh = &w->refresh,
                                         .queries_peers = queries_peers};
     }
 }

@@ -11,7 +11,8 @@
 
 #define LOOKUP_GAPS_MAX 24
 #define LOOKUP_SENTENCE_SIZE 320
-#define LOOKUP_NAMED_MAX 5 /* RFCs named in one warning */
+#define LOOKUP_FULL_LIBRARY_TEXTS 9000 /* a library of this size holds nearly all RFCs */
+#define LOOKUP_NAMED_MAX 5             /* RFCs named in one warning */
 
 struct lookup_rfc_sample {
     uint32_t first_rfcs[LOOKUP_NAMED_MAX];
@@ -32,7 +33,8 @@ struct lookup_gap_flags {
     /* Local texts that differ from the signed list, cannot be read, or are too long. */
     struct lookup_rfc_sample mismatched_texts, unreadable_texts, truncated_texts;
     struct lookup_rfc_sample
-        uncompared_rfcs;         /* later RFCs whose texts were not available for comparison */
+        uncompared_rfcs; /* later RFCs whose texts were not available for comparison */
+    struct lookup_rfc_sample unsearched_rfcs; /* held only by peers that cannot search */
     bool are_authors_incomplete; /* an author was searched for without an rfc-index.txt */
     size_t undated_count;        /* RFCs that --since omitted because their year is unknown */
     size_t starting_peer_count;  /* peers that did not report in time whether they hold a text */

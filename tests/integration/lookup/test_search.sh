@@ -15,10 +15,10 @@ memo() {
 }
 # The results of the last command, without the times of the events.
 results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
-# whole NAME ARGUMENT...: runs p2pdi, whose answer lacks nothing.
+# whole NAME ARGUMENT...: runs p2pdi, whose answer lacks nothing but RFC 50, which nobody can search.
 whole() {
     expect 0 "$@"
-    ! grep -qvE 'searched for:|RFCs shown may be obsolete' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
+    ! grep -qvE 'searched for:|RFCs shown may be obsolete|RFC 50 is held only' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
 }
 get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
 
@@ -48,7 +48,7 @@ has slip.log '"corrected":"pigeon"'
 expect 0 slip_told search -q pidgeon "${own[@]}"
 has slip_told.err 'searched for: pigeon'
 expect 4 none search ostrich "${own[@]}"
-has none.err 'nothing found for ostrich'
+has none.err 'nothing found for ostrich' 'searched 4 RFCs, all on this machine'
 expect 2 long search "$(printf '%0300d' 1)" "${own[@]}"
 for limit in 0 101; do
     expect 2 limit search pigeon -n $limit "${own[@]}"
@@ -83,6 +83,7 @@ start_peer off --search=no --trace
 offer off 1
 whole far_info info --json 10 40 --rs "$rs"
 whole far search --json avian mail --rs "$rs"
+has far.err 'RFC 50 is held only by peers that do not support searching'
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
 # Only one of the two peers has "millet", and only the other one "shelter".

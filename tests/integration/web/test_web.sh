@@ -11,7 +11,7 @@ with_factor 2 two_libraries # the last step has a silent holder
 # The page of an RFC.
 answers 200 "$a/read/10"
 has page 'This RFC is obsolete' '<a href="20">RFC 20: Pigeon Post, Revised</a>' 'June 2001' 'id="section-2"' \
-    '1 verified, 1 reported' 'href="../rfc/rfc10.txt"' 'id="erratum-8" class="erratum">'
+    '1 verified, 1 reported' 'href="../rfc/rfc10.txt"' '</summary><div id="erratum-8">'
 has_not page '[Page 1]' 'href="/'
 [[ $(<page) == *'one message.'*'class="erratum verified" open>'*'one <ins>letter'*'id="section-3"'* ]] ||
     fail 'the erratum is not at its place'
@@ -65,7 +65,7 @@ has page 'template="https://rfc.example/a&quot;b/search?q={searchTerms}"'
 xmllint --noout page
 
 # Lists and results.
-shows "$a/list?year=2001&status=informational&from=20" '2 to 3 of 3 RFCs'
+shows "$a/list?year=2001&status=informational&from=20" '2 to 4 of 4 RFCs'
 has page 'href="list?from=10&amp;year=2001&amp;status=Informational" rel="prev"'
 shows "$a/list?year=1999" 'No matching RFCs'
 answers 400 "$a/list?status=good"

@@ -16,8 +16,11 @@ struct service_request;
 struct addon_host {
     struct peer_env *env;
     struct catalog *catalog;
-    /* Loads the other peers' holdings into the catalog. Blocks; any thread, as for those below. */
-    void (*refresh_catalog)(void *arg);
+    /*
+     * Loads the other peers' holdings into the catalog. Returns false if those of some peer are
+     * still unknown. Blocks; any thread, as for those below.
+     */
+    bool (*refresh_catalog)(void *arg);
     void (*walk_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *visit_arg);
     /* Like peer_walk_search_peers, visits only the peers that may receive search terms. */

@@ -1,0 +1,94 @@
+/*
+ * Reads the indexes of the peers that cannot search, and keeps the RFCs that nobody else has
+ * searched. The calling thread waits for the threads "fanout N".
+ */
+#include "unsearched.h"
+
+#include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/timeout.h"
+
+struct unsearched_round {
+    struct lookup_round base;
+    struct lock lock; /* guards the fields below */
+    struct number_set rfcs;
+    struct sha256 digests[PEER_SAMPLE_MAX]; /* of the indexes that have been read */
+    size_t digest_count;
+};
+
+static bool has_digest(void *arg, const struct sha256 *digest)
+{
+    struct unsearched_round *r = arg;
+    bool is_known = false;
+    lock_acquire(&r->lock);
+    for (size_t i = 0; i < r->digest_count && !is_known; i++)
+        is_known = sha256_equal(&r->digests[i], digest);
+    lock_release(&r->lock);
+    return is_known;
+}
+
+static bool on_row(void *arg, const struct wire_index_row *row)
+{
+    struct unsearched_round *r = arg;
+    lock_acquire(&r->lock);
+    if (row->ttl_s > 0) /* only texts are listed with a TTL */
+        (void)number_set_add(&r->rfcs, row->rfc);
+    const bool has_room = !r->rfcs.has_failed;
+    lock_release(&r->lock);
+    return has_room;
+}
+
+static void on_end(void *arg, const struct sha256 *digest, struct slice companions)
+{
+    struct unsearched_round *r = arg;
+    (void)companions;
+    lock_acquire(&r->lock);
+    if (r->digest_count < PEER_SAMPLE_MAX)
+        r->digests[r->digest_count++] = *digest;
+    lock_release(&r->lock);
+}
+
+static void read_index(void *arg, size_t i)
+{
+    struct unsearched_round *r = arg;
+    struct remote_peer *p = &r->base.peers->items[i];
+    const struct index_reader reader = {
+        .has_digest = has_digest, .on_row = on_row, .on_end = on_end, .arg = r};
+    fanout_mark_enough(&r->base.fanout); /* the result does not wait long for this */
+    if (p->state != REMOTE_INCAPABLE)
+        return;
+    const int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
+    const enum di_err err = oneshot_get_index_dedup(r->base.client, &p->addr, deadline_us, &reader);
+    /* A peer that has no usable index offers no RFCs. */
+    if (err == DI_TIMEOUT || err == DI_CANCELLED || err == DI_BUSY)
+        remote_peers_record_result(r->base.peers, p, err);
+}
+
+static bool is_searched(const struct lookup *c, const struct number_set *local_rfcs, uint32_t rfc)
+{
+    for (size_t i = 0; i < c->remote->count; i++)
+        if (number_set_has(&c->remote->items[i].holdings.rfcs, rfc))
+            return true;
+    return number_set_has(local_rfcs, rfc);
+}
+
+void unsearched_record(struct lookup *c)
+{
+    struct number_set local_rfcs = {0};
+    bool has_incapable = false;
+    for (size_t i = 0; c->remote != NULL && i < c->remote->count; i++)
+        has_incapable |= c->remote->items[i].state == REMOTE_INCAPABLE;
+    if (!has_incapable)
+        return;
+    struct unsearched_round r = {.base.fanout = {.count = c->remote->count, .query = read_index}};
+    lock_init(&r.lock);
+    (void)!lookup_run_round(c, &r.base);
+    for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
+        cards_list_texts(c->libraries[i].sources.cards, &local_rfcs);
+    c->gap_flags->unsearched_rfcs = (struct lookup_rfc_sample){0};
+    for (size_t i = 0; i < r.rfcs.count; i++)
+        if (!is_searched(c, &local_rfcs, r.rfcs.numbers[i]))
+            lookup_sample_add(&c->gap_flags->unsearched_rfcs, r.rfcs.numbers[i]);
+    number_set_fini(&local_rfcs);
+    number_set_fini(&r.rfcs);
+    lock_fini(&r.lock);
+}
