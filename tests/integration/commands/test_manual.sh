@@ -38,7 +38,9 @@ has search.log --limit --trust 'p2pdi help options'
 has_not search.log SIGNER 'default: ./rfcs'
 expect 0 get help get
 has get.log '(default: ./rfcs)'
-has_not get.log 'in tunnels' 'tunnel traffic'
+expect 0 rs help rs
+has rs.log 'tunnel traffic'
+has_not get.log 'tunnel traffic'
 expect 0 peer help peer
 has peer.log '(default: yes if a network key is set, otherwise'
 expect 0 tunnels help tunnels
