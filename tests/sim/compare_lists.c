@@ -268,6 +268,29 @@ static void add_file_cells(json_t *row)
     set_cell(row, "Rounded size", text);
 }
 
+/* Adds a row for a PDF, which /rfc/ lists beside the RFC's text, but the index does not. */
+static void add_pdf_row(void *rows, const char *name, struct inode *file)
+{
+    char pdf[32], title[32], size[TEXT_HUMAN_SIZE];
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *text_row = json_array_get(rows, i);
+
+        (void)snprintf(pdf, sizeof(pdf), "rfc%s.pdf", shelf_text(text_row, "RFC"));
+        if (strcmp(name, pdf) != 0)
+            continue;
+        json_t *row = must(json_deep_copy(text_row));
+
+        text_format_bytes(inode_size(file), size);
+        (void)snprintf(title, sizeof(title), "RFC %s", shelf_text(row, "RFC"));
+        set_cell(row, "Title", title); /* these libraries have no rfc-index.txt */
+        set_cell(row, "File", pdf);
+        set_cell(row, "Rounded size", size);
+        EXPECT(json_array_append_new(rows, row) == 0);
+        return;
+    }
+}
+
 json_t *compare_peer_lists(int host)
 {
     static const char *const requests[] = {"GET /index.tsv" HTTP, "GET /index.json" HTTP,
@@ -281,8 +304,11 @@ json_t *compare_peer_lists(int host)
 
     for (size_t i = 0; i < json_array_size(own); i++)
         add_file_cells(json_array_get(own, i));
+    json_t *files = must(json_copy(own));
+
+    disk_walk(w.host[host].disk, "/lib", add_pdf_row, files);
     compare_tables("/index.json", parse_json(bodies[1], NULL), tsv, index_json);
-    compare_tables("/rfc/", parse_html(bodies[2]), own, files_html);
+    compare_tables("/rfc/", parse_html(bodies[2]), files, files_html);
     compare_tables("the whole index", parse_tsv(bodies[3]), tsv, index_rows);
     compare_tables("the own index", parse_tsv(bodies[4]), own, index_rows);
     return tsv;

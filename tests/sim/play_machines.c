@@ -18,6 +18,7 @@
 #define CROWD_PEERS 70 /* the scheduler keeps fewer offers of an RFC */
 #define CROWD_FIRST_PORT 5000
 #define GET_RFC "GET RFC "
+#define LAST_MODIFIED "Last-Modified: Sat, 01 Jan 2000 00:00:00 GMT\r\n"
 
 static const char *options; /* of the program that starts */
 static struct state_dir states[HOSTS_MAX];
@@ -361,8 +362,8 @@ static void serve_odd_rfcs(void *sock)
         if (scene_has(request, "RFC-Index"))
             send_index(s, (uint32_t)strtoul(answers[s->host->at], NULL, 10));
         else
-            scene_send(s, OK "SHA-256: %s\r\nContent-Length: %d\r\n\r\n%s", hash, PLAY_RFC_BYTES,
-                       scene_text(PLAY_RFC_BYTES));
+            scene_send(s, OK LAST_MODIFIED "SHA-256: %s\r\nContent-Length: %d\r\n\r\n%s", hash,
+                       PLAY_RFC_BYTES, scene_text(PLAY_RFC_BYTES));
     }
     sock_close(s);
 }

@@ -367,13 +367,22 @@ static void told(struct host *h, const char *text)
     expect_result(count_matches(&sent[h->at][SERVER], line) > 0, "no such line");
 }
 
+/* The holders' files are at least a day old, and a download keeps its holder's date. */
+static bool has_holders_date(const struct inode *file)
+{
+    struct stat st;
+
+    inode_stat(file, &st);
+    return st.st_mtim.tv_sec <= WALL_S + (w.now_us - DAY) / SECOND;
+}
+
 static void note_whole(void *rfcs, const char *name, struct inode *file)
 {
     const bool is_complete =
         inode_size(file) == PLAY_RFC_BYTES || inode_size(file) == PLAY_LARGE_BYTES;
     char first = 0;
 
-    if (fnmatch("rfc[0-9]*.txt", name, 0) == 0 && is_complete &&
+    if (fnmatch("rfc[0-9]*.txt", name, 0) == 0 && is_complete && has_holders_date(file) &&
         inode_read(file, &first, 1, 0) == 1 && first == scene_text(1)[0])
         (void)number_set_add(rfcs, (uint32_t)strtoul(name + strlen("rfc"), NULL, 10));
 }
@@ -449,7 +458,7 @@ const struct play_verb play_user_verbs[] = {
     {"wait", pass_time},      /* seconds */
     {"ends", ends},         /* waits for all commands; the last has that status, if one is given */
     {"commands", commands}, /* so many are running */
-    {"holds", holds},       /* just these RFCs are here in the usual edition */
+    {"holds", holds},       /* just these RFCs are here in the usual edition, with its date */
     {"mirror-misses", mirror_misses}, /* a mirror would report so many silent peers */
     /* These check the event of the download that has ended last. */
     {"timed", timed},       /* its own_us, in seconds */

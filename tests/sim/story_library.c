@@ -150,7 +150,7 @@ static void record(struct inventory *inv, uint32_t number, const struct inode *f
     struct stat st;
 
     inode_stat(file, &st);
-    inv->written_us[number] = (st.st_mtim.tv_sec - WALL_S) * SECOND + st.st_mtim.tv_nsec / 1000;
+    inv->written_us[number] = (st.st_ctim.tv_sec - WALL_S) * SECOND + st.st_ctim.tv_nsec / 1000;
     inv->end = DI_MAX(inv->end, number + 1);
 }
 

@@ -291,6 +291,20 @@ static void compare_lists(void)
         EXPECT(seeded_same_lines("/index.tsv", &listed, &plain));
 }
 
+/* A second format of an RFC changes /rfc/, but not the version of the index. */
+static void compare_lists_with_pdf(void)
+{
+    seeded_step("the peer gets the text of RFC 1, and later its PDF");
+    shelf_put(PEER, 1, 1);
+    scene_notify(PEER);
+    scene_sleep(MINUTE);
+    compare_lists();
+    shelf_put_file(PEER, "/lib/rfc1.pdf", SLICE("%PDF-1.7\n%%EOF\n"));
+    scene_notify(PEER);
+    scene_sleep(10 * SECOND);
+    compare_lists();
+}
+
 /* The server asks each peer that it reaches for the size of its library. */
 static void compare_library_sizes(const json_t *page)
 {
@@ -362,6 +376,7 @@ static void scene(void)
         }
         compare_lists();
     }
+    compare_lists_with_pdf();
     compare_frozen(compare_views);
     seeded_step("each field of a row is outdated");
     if (updated->board.content.peers.count > 0)

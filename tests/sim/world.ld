@@ -13,7 +13,7 @@
 -Wl,--wrap=open -Wl,--wrap=openat -Wl,--wrap=syscall -Wl,--wrap=fstat -Wl,--wrap=fstatat
 -Wl,--wrap=stat -Wl,--wrap=faccessat -Wl,--wrap=fsync -Wl,--wrap=fdatasync
 -Wl,--wrap=syncfs -Wl,--wrap=fstatfs -Wl,--wrap=fstatvfs
--Wl,--wrap=sync_file_range -Wl,--wrap=ftruncate -Wl,--wrap=flock
+-Wl,--wrap=sync_file_range -Wl,--wrap=ftruncate -Wl,--wrap=futimens -Wl,--wrap=flock
 -Wl,--wrap=rename -Wl,--wrap=renameat -Wl,--wrap=unlink -Wl,--wrap=unlinkat
 -Wl,--wrap=mkdir -Wl,--wrap=fdopendir -Wl,--wrap=readdir -Wl,--wrap=closedir -Wl,--wrap=hidden_dir_open
 -Wl,--wrap=inotify_init1 -Wl,--wrap=inotify_add_watch

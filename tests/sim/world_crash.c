@@ -71,6 +71,7 @@ static struct inode *copy_file(struct twins *t, const struct inode *from)
 
     i->number = from->number;
     i->changed_ns = from->changed_ns;
+    i->modified_ns = from->modified_ns;
     i->size = from->size;
     i->synced_size = from->synced_size;
     i->low_size = from->low_size;

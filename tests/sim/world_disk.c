@@ -22,7 +22,7 @@ struct inode *disk_inode_new(struct disk *d, bool is_directory)
     i->disk = d;
     i->number = ++d->last_number;
     i->is_directory = is_directory;
-    i->changed_ns = wall_ns(d->host);
+    i->modified_ns = i->changed_ns = wall_ns(d->host);
     return i;
 }
 
@@ -115,6 +115,11 @@ void inode_unlock(struct inode *i, const void *by)
         i->locked_by = NULL;
 }
 
+void inode_set_date(struct inode *i, int64_t date_s)
+{
+    i->modified_ns = date_s * 1000000000;
+}
+
 void inode_stat(const struct inode *i, struct stat *st)
 {
     *st = (struct stat){
@@ -123,9 +128,9 @@ void inode_stat(const struct inode *i, struct stat *st)
         .st_mode = i->is_directory ? S_IFDIR | 0755 : S_IFREG | 0644,
         .st_nlink = 1,
         .st_size = (off_t)i->size,
-        .st_mtim = {.tv_sec = i->changed_ns / 1000000000, .tv_nsec = i->changed_ns % 1000000000},
+        .st_mtim = {.tv_sec = i->modified_ns / 1000000000, .tv_nsec = i->modified_ns % 1000000000},
+        .st_ctim = {.tv_sec = i->changed_ns / 1000000000, .tv_nsec = i->changed_ns % 1000000000},
     };
-    st->st_ctim = st->st_mtim;
 }
 
 ssize_t inode_read(const struct inode *i, void *bytes, size_t len, uint64_t at)
@@ -192,7 +197,7 @@ static void put(struct inode *i, const void *bytes, size_t len, uint64_t at)
     }
     if (at + len > i->size)
         i->size = at + len;
-    i->changed_ns = wall_ns(i->disk->host);
+    i->modified_ns = i->changed_ns = wall_ns(i->disk->host);
 }
 
 /* ---- crashes --------------------------------------------------------------------------------- */
@@ -252,7 +257,7 @@ int inode_truncate(struct inode *i, uint64_t size)
     if (size < i->low_size)
         i->low_size = size;
     i->is_dirty = true;
-    i->changed_ns = wall_ns(i->disk->host);
+    i->modified_ns = i->changed_ns = wall_ns(i->disk->host);
     return 0;
 }
 
@@ -309,7 +314,7 @@ void disk_set(struct inode *dir, const char *name, struct inode *i)
     if (i != NULL)
         i->visible += is_document(name);
     disk_names_set(&dir->now, name, i);
-    dir->changed_ns = wall_ns(dir->disk->host);
+    dir->modified_ns = dir->changed_ns = wall_ns(dir->disk->host);
 }
 
 void disk_change(struct inode *dir, const char *name, struct inode *i, bool goes_on)

@@ -43,7 +43,8 @@ struct inode {
     uint64_t number;
     bool is_directory;
     enum damage damage;
-    int64_t changed_ns; /* by its host's clock */
+    int64_t changed_ns;  /* by its host's clock */
+    int64_t modified_ns; /* the same, unless a program has set the file's date */
     const void *locked_by;
     unsigned visible; /* names by which it is a document */
 

@@ -41,6 +41,7 @@ int __wrap_fstatfs(int fd, struct statfs *fs);
 int __wrap_fstatvfs(int fd, struct statvfs *fs);
 int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags);
 int __wrap_ftruncate(int fd, off_t size);
+int __wrap_futimens(int fd, const struct timespec times[2]);
 int __wrap_flock(int fd, int how);
 int __wrap_rename(const char *from, const char *to);
 int __wrap_renameat(int dir, const char *from, int other, const char *to);
@@ -269,6 +270,12 @@ int __wrap_sync_file_range(int fd, off_t at, off_t len, unsigned flags)
 int __wrap_ftruncate(int fd, off_t size)
 {
     return inode_truncate(fd_must(fd, FD_FILE)->inode, (uint64_t)size);
+}
+
+int __wrap_futimens(int fd, const struct timespec times[2])
+{
+    inode_set_date(fd_must(fd, FD_FILE)->inode, times[1].tv_sec);
+    return 0;
 }
 
 int __wrap_flock(int fd, int how)

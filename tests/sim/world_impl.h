@@ -267,6 +267,7 @@ ssize_t inode_write(struct inode *i, const void *bytes, size_t len, uint64_t at)
 int inode_truncate(struct inode *i, uint64_t size);
 int inode_sync(struct inode *i);
 uint64_t inode_size(const struct inode *i);
+void inode_set_date(struct inode *i, int64_t date_s);
 void inode_stat(const struct inode *i, struct stat *st);
 bool inode_is_directory(const struct inode *i);
 const char *inode_name(struct inode *dir, size_t at); /* NULL: there are no more */

@@ -4,6 +4,7 @@
 Whatever the request, the answer has Date and a body of the length that it says, the server closes
 the connection if and only if it says so, and HEAD gets the fields that GET gets.
 """
+import itertools
 import re
 import socket
 import sys
@@ -50,12 +51,13 @@ GET {path} HTTP/1.1|H|Accept: text/plain|Accept: */*|             200
 GET /nothing HTTP/1.1|H|Accept: text/html|                        404
 GET {path} HTTP/2.0|H|                                            505
 """
+SOURCES = itertools.cycle(f"127.0.1.{n}" for n in range(1, 255))  # one address would exceed its allowance of pages
 
 
 class Connection:
     def __init__(self, address):
         host, port = address.rsplit(":", 1)
-        self.socket = socket.create_connection((host, int(port)), 30)
+        self.socket = socket.create_connection((host, int(port)), 30, (next(SOURCES), 0))
         self.file = self.socket.makefile("rb")
 
     def ask(self, request):
@@ -111,7 +113,8 @@ def main():
         address, path = place.split("/", 1)
         for case in CASES.strip().split("\n"):
             request, *statuses = re.fullmatch(r"(.*?\|.*?) +(\d+)(?: (\d+))?", case).groups()
-            is_page = not path.startswith("rfc")
+            is_companion = path.endswith(("rfc-index.txt", "errata.json"))  # it is only sent whole
+            is_page = "Range" in request if is_companion else not re.match(r"rfc/\d", path)
             wanted = int(statuses[1] if is_page and statuses[1] else statuses[0])
             text = re.sub(r"\|H(?=\|)", "|Host: a", request).replace("LONG", 9000 * "a")
             text = text.replace("{path}", "/" + path).replace("|", "\r\n")

@@ -9,6 +9,7 @@ A file PATH.how beside a file has a word for each of its next answers. A word jo
   empty              the body has no bytes
   cut, stall         the connection ends, or stays silent, after half of the body
   hang-up, http      no answer; a redirect to port 80
+  moved              a redirect to the same address, with the fields of a packed body of another length
   429+2, 503+date    that status, with Retry-After; the date is in an hour
   after-stalls       the answer waits until three others stall
 """
@@ -108,6 +109,10 @@ class Site(http.server.BaseHTTPRequestHandler):
             self.refuse(*how)
         elif how == ["http"]:
             self.begin(302, Content_Length=0, Location="http://www.rfc-editor.org" + self.path)
+        elif how == ["moved"]:
+            body = gzip.compress(b"Moved")
+            self.begin(302, Content_Length=len(body), Content_Encoding="gzip", Location=self.path)
+            self.wfile.write(body)
         elif how == ["hang-up"]:
             self.close_connection = True
         else:

@@ -7,13 +7,15 @@ source "$(dirname "$0")/../helpers/rfc_site.sh"
 how() { echo "${@:2}" >"site/rfc/rfc$1.txt.how"; }
 times_asked() { grep -c "/rfc$1.txt" requests.log || true; }
 
-# Each form of a body is taken when it is whole, and asked for again when it is not. Lines of .curlrc change nothing.
+# Each form of a body is taken when it is whole, and asked for again when it is not. Neither a redirect before it
+# nor lines of .curlrc change anything.
 printf '%s\n' 'retry = 3' include raw compressed ignore-content-length parallel no-fail-early no-show-error \
     'stderr = /dev/null' 'dump-header = /dev/null' 'write-out = ""' >.curlrc
 for home in /nowhere "$work"; do
     n=8601
     for form in length chunked gzip gzip+chunked gzip+unmarked unmarked; do
         how $((n + 12)) $form $form
+        how $((n + 18)) moved $form $form
         how $n cut+$form $form $form
         n=$((n + 1))
     done
@@ -24,7 +26,8 @@ for home in /nowhere "$work"; do
     rm -rf a
     CURL_HOME=$home update 0 a "${mirror[@]}"
     is_whole a
-    [[ "$(times_asked 8601) $(times_asked 8615) $(times_asked 8618)" == '2 1 2' ]] || fail "it asked for $(texts_asked)"
+    [[ "$(times_asked 8601) $(times_asked 8615) $(times_asked 8618) $(times_asked 8620)" == '2 1 2 2' ]] ||
+        fail "it asked for $(texts_asked)"
     [[ $(stat -c %Y a/rfc8615.txt) == 1000000000 ]] || fail "an unpacked text has lost its date"
 done
 for line in 'range = 0-99' head 'output = elsewhere' 'url = https://mirror.example/rfc/rfc8601.txt' fail-with-body; do
