@@ -1,6 +1,7 @@
 #!/bin/bash
 # What `get all`, `ls` and a dashboard cost among many holders of a whole library (bench_hall.py).
 # Usage: bench_hall.sh [HOLDERS...] [--libraries equal,five,different] [--commands get,ls,ls-one,dashboard]
+#                      [--first-gap NUMBER]
 #
 # `1 --libraries equal --commands class` measures what one holder sends to 30 members with scattered gaps; GAPS sets how many.
 # If OTHER names a second program, such as a release, that gets a hall of its own after each of ours.

@@ -44,3 +44,24 @@ has damaged.err 'Same:' 'Document 1100'
 
 truncate -s 5000 "$saved"
 lists cut
+
+echo "of several holders with different libraries, at most one sends its whole index"
+tiny() { # DIR: so many documents that a patch of five ranges is too large for a client that offers to relay
+    mkdir "$1"
+    for ((n = 1; n <= 3000; n++)); do
+        printf 'Request for Comments: %d\n\n                    Document %d\n\nAbstract\n' "$n" "$n" >"$1/rfc$n.txt"
+    done
+    touch -d '1 day ago' "$1"/*
+}
+tiny member
+start_rs crowd
+for i in 1 2 3; do
+    cp -a member "h$i.rfcs"
+    rm "h$i.rfcs/rfc200$i.txt"
+    start_peer "h$i" --compress always --search=no
+    offer "h$i" 2999
+done
+rm member/rfc{300,700,1100,1500}.txt
+expect 0 member get all --trace --rs "$rs" --share member --state state
+patches=$(grep -c 'Same:' member.err || true)
+((patches >= 2)) || fail "$patches of 3 holders send a patch"
