@@ -87,6 +87,16 @@ static bool walk_peers(void *arg, const struct lookup_peer_walk *walk)
     return true;
 }
 
+/* A row is stored once, however many different indexes have it. */
+static void expect_distinct_rows(const struct index_table *t)
+{
+    for (const struct index_row *a = t->rows; a < t->rows + t->count; a++)
+        for (const struct index_row *b = t->rows; b < a; b++)
+            EXPECT(a->entry.rfc != b->entry.rfc || a->entry.ttl_s != b->entry.ttl_s ||
+                   !sha256_equal(&a->entry.sha256, &b->entry.sha256) ||
+                   strcmp(a->title, b->title) != 0);
+}
+
 /* Does what cmd_ls does with --json. A slow holder that it names is excused. */
 static json_t *run_ls(struct question *q)
 {
@@ -105,6 +115,7 @@ static json_t *run_ls(struct question *q)
     EXPECT(lookup_new(&(struct lookup_config){.walk_peers = walk_peers}, &c) == DI_OK);
     EXPECT(lookup_holders(c, &h) == DI_OK);
     lookup_free(c);
+    expect_distinct_rows(&table);
     for (int host = HOLDER; host <= LAST_HOLDER; host++) {
         const struct addr holder = scene_addr(host);
 

@@ -226,7 +226,7 @@ struct lookup_holders {
 };
 /*
  * Visits each matching document that a peer offers, and each matching local one that no peer offers.
- * Peers with equal indexes share their entries.
+ * Peers with equal rows share one entry.
  */
 enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h) DI_MUST_CHECK;
 
