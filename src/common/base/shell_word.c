@@ -13,13 +13,30 @@
 /* These are escaped outside the quotes, since only fish honours backslashes in single quotes. */
 #define ESCAPED_CHARS "'\\"
 
-/* Can the word appear unchanged in a message, without revealing a key? */
+struct shell_word hide_password(const char *text)
+{
+    struct shell_word result;
+    const char *scheme_end = strstr(text, "://");
+    const char *colon = scheme_end != NULL ? strchr(scheme_end + 1, ':') : NULL;
+    /* Use the last "@", since people forget to escape "@" and "/" in a password. */
+    const char *at = colon != NULL ? strrchr(colon, '@') : NULL;
+
+    if (at == NULL)
+        (void)snprintf(result.text, sizeof(result.text), "%s", text);
+    else
+        (void)snprintf(result.text, sizeof(result.text), "%.*s:***%s", (int)(colon - text), text,
+                       at);
+    return result;
+}
+
+/* Can the word appear unchanged in a message, without revealing a key or a password? */
 static bool is_safe_to_display(const char *word)
 {
     char clean[SHELL_WORD_SIZE];
 
     (void)text_sanitise(clean, sizeof(clean), slice_of(word));
-    return strcmp(clean, word) == 0 && !key_appears_in(word);
+    return strcmp(clean, word) == 0 && !key_appears_in(word) &&
+           strcmp(hide_password(word).text, word) == 0;
 }
 
 static void append_quoted(struct buf *out, const char *word)

@@ -334,6 +334,8 @@ void help_settings(struct buf *out, const struct options *o)
         const bool mirrors = o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR);
         if (i == OPT_PRECOMPRESS && s->source == SOURCE_DEFAULT && mirrors)
             config_append_value(out, option_default_text(i, COMMAND_MIRROR));
+        else if (i == OPT_FROM && strchr(s->value, '@') != NULL)
+            config_append_value(out, hide_password(s->value).text);
         else
             config_append_value(out, s->value);
         buf_append_str(out, "  # ");

@@ -16,7 +16,8 @@ static enum cli_exit reject_argument(const struct options *o, struct events *e, 
     struct problem p;
     (void)snprintf(text, sizeof text, "%.*s", (int)word.n, word.p);
     if (!rfc_set_explain_invalid(word, why))
-        (void)snprintf(why, sizeof why, "'%.80s' is not an RFC number or range", text);
+        (void)snprintf(why, sizeof why, "'%.80s' is not an RFC number or range",
+                       hide_password(text).text);
     problem_set(&p, "", why, "%s", command);
     option_hint_rejected_argument(o, text, &p);
     events_report_problem(e, &p);

@@ -12,6 +12,7 @@
 
 #include "curl_reply.h"
 
+#include "p2pdi/common/base/shell_word.h"
 #include "p2pdi/library/companion/sums.h"
 #include "p2pdi/library/fs/hidden_dir.h"
 
@@ -121,7 +122,7 @@ static inline enum di_err update_fail(const struct update *u, enum di_err err, c
                                       const char *path, const char *why, const char *hint)
 {
     struct update_result *r = u->result;
-    (void)snprintf(r->what, sizeof r->what, "%s %.200s", what, path);
+    (void)snprintf(r->what, sizeof r->what, "%s %.200s", what, hide_password(path).text);
     (void)snprintf(r->why, sizeof r->why, "%s", why != NULL ? why : di_err_text(err));
     (void)snprintf(r->hint, sizeof r->hint, "%s", hint);
     return err;
@@ -181,6 +182,7 @@ enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts
 enum di_err update_import_arrived_files(struct update *u) DI_MUST_CHECK;
 /* Decompresses a gzip file in "incoming" in place. Returns DI_PROTOCOL if it is incomplete. */
 enum di_err update_gunzip_incoming(const struct update *u, const char *name) DI_MUST_CHECK;
+void update_set_mtime(int dir_fd, const char *name, int64_t mtime_ns);
 /* Records, for later updates, that the source has no better copy of the file with this hash. */
 void update_mark_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);

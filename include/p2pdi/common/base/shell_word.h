@@ -11,10 +11,12 @@ struct shell_word {
 
 /*
  * Returns the word, quoted if a shell would alter it. Returns the placeholder, such as "DIR", if
- * the word is too long, or contains unprintable characters or a network key.
+ * the word is too long, or contains unprintable characters, a network key or a URL's password.
  */
 struct shell_word shell_word(const char *word, const char *placeholder);
 /* Like shell_word, but prefixes "./" to a path that looks like an option or starts with "~". */
 struct shell_word shell_quote_path(const char *path, const char *placeholder);
+/* Returns the text, truncated to fit, with the PASSWORD of "://USER:PASSWORD@" replaced by "***". */
+struct shell_word hide_password(const char *text);
 
 #endif
