@@ -46,6 +46,13 @@ config=conf/p2pdi/config
 head -c 70000 /dev/zero | tr '\0' '#' >$config
 under XDG_CONFIG_HOME="$work/conf" -- 2 large peer --print-config
 has large.err "$config"
+printf '%s\n' 'rs = one' 'rs = one' 'peer.workers = 2' 'workers = 3' 'rs = two' >$config
+under XDG_CONFIG_HOME="$work/conf" -- 0 twice peer --print-config
+has twice.log 'rs = two '
+has twice.err "$config:5: " "$config:2; to use both, write them as A,B"
+[[ $(wc -l <twice.err) == 1 ]] || fail "other lines get warnings: $(<twice.err)"
+expect 0 twice peer --print-config --rs one --rs two --up 1m --up 2m
+[[ $(<twice.err) == *'--rs two replaces --rs one; to use both, write them as A,B' ]] || fail "$(<twice.err)"
 printf 'workers = 3\0\n' >$config
 under XDG_CONFIG_HOME="$work/conf" -- 2 nul peer --print-config
 rm $config && mkdir $config
