@@ -28,7 +28,7 @@
     "command again"
 #define HINT_LAYOUT                                                                                \
     "point --from at a site that serves the index at SITE/rfc-index.txt and RFCs at paths like "   \
-    "SITE/rfc/rfc8609.txt"
+    "SITE/rfc/rfc8609.txt or SITE/rfc8609.txt"
 #define HINT_CURLRC                                                                                \
     "edit ~/.curlrc to remove any lines that change curl's requests or output, then run the same " \
     "command "                                                                                     \

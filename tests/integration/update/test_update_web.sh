@@ -26,7 +26,7 @@ mkdir site/flat
 { index 01/02/2020 && printf '%s A Title. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n' {9001..9200}; } >site/flat/rfc-index.txt
 update 1 flat --from https://mirror.example/flat
 has update.err SITE/rfc/rfc8609.txt
-(($(wc -l <requests.log) < 200)) || fail "it asked for all texts"
+(($(grep -c /rfc/ requests.log) < 200 && $(grep -vc /rfc/ requests.log) < 200)) || fail "it asked for all texts"
 
 # Certificates are checked, whatever curl's own settings say. A name that only the proxy knows is reached through it.
 echo insecure >.curlrc
@@ -90,6 +90,27 @@ mv site/rfc/rfc8601.txt .
 update 0 other --from rsync://127.0.0.1/rfcs-text-only
 [[ ! -e other/rfc8601.txt ]] || fail "a text of another source was taken"
 mv rfc8601.txt site/rfc
+
+# A site may have the index and the texts in one directory.
+cp site/rfc-index.txt site/api/v1/errata.json site/rfc
+update 0 level --from https://mirror.example/rfc/
+is_whole level
+rm site/rfc/{rfc-index.txt,errata.json}
+
+# A password in the address is never printed.
+url=https://ada:s3cret@mirror.example
+while read -r -a words; do
+    "$P2PDI" update --share secret "${words[@]}" >secret.log 2>&1 || true
+    has secret.log 'ada:***@mirror.example'
+    has_not secret.log s3cret
+done <<END
+--from $url/nothing
+--from $url/nothing --json
+--from ${url/https/http}
+--from $url --print-config
+--form=$url
+$url
+END
 
 # A firewall that drops rsync's packets.
 nft 'add rule inet t c tcp dport 873 drop'
