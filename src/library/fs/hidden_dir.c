@@ -46,7 +46,15 @@ static enum di_err open_or_create_dir(int parent_fd, const char *name, int *out_
 
 enum di_err hidden_dir_open(int dir_fd, int *out_fd)
 {
-    return open_or_create_dir(dir_fd, HIDDEN_DIR, out_fd);
+    const enum di_err err = open_or_create_dir(dir_fd, HIDDEN_DIR, out_fd);
+    if (err != DI_OK)
+        return err;
+    /* The library may be in a git repository. It works without this file, so errors are ignored. */
+    const int fd = openat(*out_fd, ".gitignore", O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+    if (fd >= 0 && file_write(fd, 0, "*\n", 2) != DI_OK)
+        (void)unlinkat(*out_fd, ".gitignore", 0);
+    close_if_open(fd);
+    return DI_OK;
 }
 
 static enum di_err open_hidden_subdir(int dir_fd, const char *name, int *out_fd)

@@ -45,7 +45,7 @@ for ((first = 1; ; first++)); do
     holds twice
     has verify.err '3 matching'
     (cd twice && sha256sum --quiet --strict -c SHA256SUMS)
-    [[ -z $(ls -A twice/.p2pdi) ]] || fail "left behind: $(ls -A twice/.p2pdi)"
+    [[ $(ls -A twice/.p2pdi) == .gitignore ]] || fail "left behind: $(ls -A twice/.p2pdi)"
 done
 ((first > 2)) || fail "sign was killed only $((first - 1)) times"
 
