@@ -20,7 +20,7 @@ sed -i 's/^Request for Comments: 8611.*/&\nObsoletes: 8609/' stick/rfc8611.txt
 echo "update says where it wrote, indexes, and names what to type"
 within 'first place' 0 update update --from "$work/stick"
 home="$here/first place/rfcs"
-has update.err "library $home contains 3 RFCs" 'p2pdi search WORDS' 'p2pdi read 8609'
+has update.err "library $home contains 3 RFCs" 'p2pdi search WORDS' 'p2pdi read 8609' 'Ctrl-C'
 within project 0 status status --json
 has status.log "\"library\":\"$home\"" '"rfcs":3' '"indexed":3' '"signed":false'
 
@@ -36,6 +36,16 @@ has library.err "$home"
 within project 3 get get 8610
 has get.err "p2pdi read, which works from any directory and uses your library in $home"
 [[ -z $(ls -A project) ]] || fail "reading has made $(ls -A project)"
+
+echo "inside the library, update uses it; another directory of RFCs is only mentioned"
+within "$home" 0 inside update --from "$work/stick"
+[[ ! -e $home/rfcs ]] || fail "the library is nested"
+has_not inside.err 'you can now run'
+[[ $(<"$home/.p2pdi/.gitignore") == '*' ]] || fail "git would list .p2pdi"
+document loose 8700
+within loose 0 loose update --from "$work/stick" --search=no
+has loose.err 'the current directory has RFCs' '--share .'
+[[ ! -e loose/rfc8609.txt ]] || fail "the current directory is used unasked"
 
 echo "an option or the configuration names another, and then only that counts"
 document other 8700
