@@ -229,6 +229,8 @@ static enum di_err parse_option(struct batch_parser *p, struct slice word)
         return DI_OK;
     }
     if (gets && user_text_equals(word, "from")) {
+        if (c->peer_name.n > 0)
+            return syntax_error(p, "'from' can be used only once in a command");
         c->peer_name = next_peer(p);
         return c->peer_name.n > 0 ? DI_OK
                                   : syntax_error(p, "'from' requires a peer ID or HOST:PORT");

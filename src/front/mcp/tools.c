@@ -135,8 +135,7 @@ static bool parse_rfc(struct slice text, struct mcp_call *call)
     struct rfc_location place;
     const bool is_place = rfc_location_parse(text, &place) == RFC_LOCATION_SURE && place.rfc != 0;
     call->rfc = place.rfc;
-    if (call->anchor[0] == '\0')
-        memcpy(call->anchor, place.anchor, sizeof call->anchor);
+    memcpy(call->anchor, place.anchor, sizeof call->anchor);
     return is_place;
 }
 
@@ -194,6 +193,8 @@ static bool store_argument(enum argument a, struct slice text, struct mcp_call *
     case RFC:
         return parse_rfc(text, call);
     case SECTION:
+        if (call->anchor[0] != '\0' && !slice_equal(slice_trim(text), slice_of(call->anchor)))
+            buf_printf(warnings, "The section %s in the argument rfc was ignored.\n", call->anchor);
         (void)text_sanitise(call->anchor, sizeof call->anchor, slice_trim(text));
         return true;
     case AGAINST:
@@ -267,5 +268,9 @@ void mcp_call_parse(enum mcp_tool tool, json_t *given, struct mcp_call *out, str
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (accepts_argument(tool, a))
             parse_argument(a, json_object_get(given, arguments[a].name), out, why, warnings);
+    const char *dash = strchr(out->anchor, '-');
+    if (text_is_digit(out->anchor[0]) && dash != NULL && text_is_digit(dash[1]))
+        buf_append_str(warnings,
+                       "Ranges of sections are not supported. Request each section separately.\n");
     warn_about_unknown_arguments(tool, given, warnings);
 }

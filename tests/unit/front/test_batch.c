@@ -160,6 +160,7 @@ TEST(wrong_commands_are_explained)
         {"get BCP 14", "'BCP' is a series number", NULL},
         {"cancel caching", "'caching' is not an RFC number, a range such as 8600-8610 or 'all'",
          NULL},
+        {"get 1 from 2 from 3", "'from' can be used only once", NULL},
         {"get 1 from", "'from' requires a peer", NULL},
         {"get all 5", "cannot be combined with", NULL},
         {"cancel 1 all", "'all'", NULL},

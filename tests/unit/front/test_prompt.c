@@ -163,3 +163,13 @@ PROMPT_TEST(a_question_takes_yes_or_no)
     for (const char *k = neither; *k != '\0'; k++)
         assert_int_equal(press(*k), PROMPT_UNCHANGED);
 }
+
+PROMPT_TEST(a_command_that_lost_its_end_is_not_run)
+{
+    for (size_t i = 0; i < PROMPT_SIZE; i++)
+        type("1");
+    assert_int_equal(press('\r'), PROMPT_UNCHANGED);
+    assert_non_null(strstr(p.hint, "too long"));
+    type("\025get 1");
+    assert_int_equal(press('\r'), PROMPT_DONE);
+}
