@@ -128,10 +128,15 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
         phrase("%zu of %zu RFCs failed (%s)", r->failed_count, r->failed_count + r->done_count,
                format_ranges(r->missing_ranges, r->missing_range_count).text);
 
-    if (r->mismatch_count > 0)
+    if (r->mismatch_count > 0) {
         add_failure(v, CLI_EXIT_MISMATCH, what.text, di_err_text(DI_MISMATCH),
                     HINT_VERBATIM "run `p2pdi verify` on the machine that sent the bad file");
-    else if (r->local_error != DI_OK)
+        if (r->local_error != DI_OK)
+            add_failure(v, CLI_EXIT_INCOMPLETE, "some RFCs could not be saved locally",
+                        di_err_text(r->local_error), "p2pdi doctor");
+        return;
+    }
+    if (r->local_error != DI_OK)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text,
                     phrase("they could not be saved locally: %s", di_err_text(r->local_error)).text,
                     "p2pdi doctor");

@@ -141,6 +141,11 @@ void emit_local_error(struct peer_env *env, const char *what, enum di_err err)
 void emit_store_error(struct peer_env *env, enum di_err err)
 {
     env->store_err = (int)err;
+    char hint_buf[SHELL_ADVICE_SIZE];
     if (!atomic_exchange(&env->has_reported_store_error, true))
-        emit_local_error(env, "a download cannot be stored", err);
+        emit(env, (struct peer_event){.kind = PEER_EV_ERROR,
+                                      .err = err,
+                                      .what = "a download cannot be stored",
+                                      .why = di_err_text(err),
+                                      .hint = local_error_hint(env, err, hint_buf)});
 }

@@ -33,6 +33,12 @@ event a complete
 ended a 0
 diff -r a.rfcs b.rfcs
 
+# One unwritable file gets one error and one hint.
+mkdir -p e.rfcs/rfc8600.txt
+expect 1 e get 8600 8601 --rs "$rs" --listen 127.0.0.1:0 --share e.rfcs --state "$work/e.state"
+has e.err '1 of 2 RFCs failed (8600): they could not be saved locally: it is a directory'
+[[ $(grep -c '^p2pdi: \|try: ' e.err) == 2 ]] || fail "not one error and one hint: $(<e.err)"
+
 # A document that does not fit keeps its reason while others are stored.
 for number in {8620..8629}; do document b.rfcs "$number" 80; done
 offer b 30
