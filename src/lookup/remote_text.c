@@ -57,7 +57,7 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
         err = try_holders(client, offers->rfc, &all[chosen], deadline_us, &texts[chosen]);
         has_arrived[chosen] = err == DI_OK;
         if (err == DI_OK)
-            verdict_examine_text(all, editions, chosen, buf_slice(&texts[chosen]));
+            verdict_examine_rfc(offers->rfc, all, editions, chosen, buf_slice(&texts[chosen]));
         else
             all[chosen].holder_count = 0;
     }

@@ -66,6 +66,8 @@ ended b 0
         'not sharing rfc8624.txt: its header has a different RFC number'
 has_not b.err 'not sharing new/one/rfc8621.txt'
 
+expect 4 misnamed read 8624 --share b.rfcs --rs "$rs"
+
 ln -sf ../elsewhere/private b.rfcs/rfc-index.txt
 touch b.rfcs/mirror/rfc-index.txt
 expect 0 review library --share b.rfcs

@@ -145,6 +145,22 @@ PART_TEST(more_than_the_document_is_refused)
                      DI_INVALID);
 }
 
+PART_TEST(a_download_with_the_header_of_another_rfc_is_rejected)
+{
+    static const char text[] = "Network Working Group\nRequest for Comments: 5002\n";
+    struct sha256 edition;
+    sha256_of(text, sizeof text - 1, &edition);
+    for (uint32_t rfc = 5001; rfc <= 5002; rfc++) {
+        struct library_part *p = NULL;
+        uint64_t have = 0;
+        assert_int_equal(library_part_open(h.lib, rfc, &edition, sizeof text - 1, &p, &have),
+                         DI_OK);
+        assert_int_equal(library_part_append(p, text, sizeof text - 1), DI_OK);
+        assert_int_equal(library_part_why_not_text(p) == NULL, rfc == 5002);
+        library_part_discard(p);
+    }
+}
+
 PART_TEST(an_edition_has_one_owner_at_a_time)
 {
     struct library_part *second = NULL, *other = NULL;
