@@ -13,8 +13,7 @@
 #define NEWEST_COUNT 12
 #define PAGE_ROWS 100
 #define NUMBERS_STEP 1000
-#define NUMBER_LINKS_MAX 40    /* maximum links under "By number" on the front page */
-#define REMOTE_BRIEFS_MAX 1000 /* more are requested from peers only if a filter needs them */
+#define NUMBER_LINKS_MAX 40 /* maximum links under "By number" on the front page */
 #define LIST_TITLE_SIZE 400
 #define YEAR_FIRST 1968
 #define YEAR_COUNT 200
@@ -49,14 +48,14 @@ static bool add_card_rfc(void *local, const struct card_brief *card)
 
 /* Asks the peers for the briefs of their RFCs that the local metadata does not cover. */
 static enum di_err add_remote_briefs(struct rfc_listing *s, const struct render_context *source,
-                                     bool is_filtered, struct briefs *briefs)
+                                     struct briefs *briefs)
 {
     struct number_set missing = {0};
     enum di_err err = DI_OK;
     for (const struct listing_entry *b = s->entries; b < s->entries + s->count; b++)
         if (!b->is_local && briefs_get(briefs, b->rfc).rfc == 0)
             (void)number_set_add(&missing, b->rfc);
-    if (missing.count > 0 && (is_filtered || missing.count <= REMOTE_BRIEFS_MAX))
+    if (missing.count > 0)
         err = lookup_briefs(source->lookup, &(struct briefs_query){.rfcs = &missing}, briefs,
                             &s->gaps);
     for (size_t i = 0; i < missing.count; i++)
@@ -96,8 +95,8 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct render_conte
     err = lookup_briefs(source->lookup,
                         &(struct briefs_query){.first_rfc = 1, .last_rfc = RFC_NUMBER_MAX}, &briefs,
                         &s->gaps);
-    if (err == DI_OK)
-        err = add_remote_briefs(s, source, is_filtered, &briefs);
+    if (err == DI_OK && is_filtered)
+        err = add_remote_briefs(s, source, &briefs);
     for (struct listing_entry *b = s->entries; b < s->entries + s->count; b++) {
         const struct brief brief = briefs_get(&briefs, b->rfc);
         b->year = brief.year;
@@ -247,15 +246,17 @@ static void put_number_links(struct buf *out, const struct rfc_listing *s)
 static void put_status_and_year_links(struct buf *out, const struct rfc_listing *s)
 {
     size_t by_status[RFC_STATUS_COUNT] = {0}, dated = 0;
-    bool has_year[YEAR_COUNT] = {0};
+    bool has_year[YEAR_COUNT] = {0}, has_status = false;
     for (const struct listing_entry *b = s->entries; b != NULL && b < s->entries + s->count; b++) {
-        by_status[b->status % RFC_STATUS_COUNT]++;
+        if (b->is_local || b->year != 0) /* otherwise its holder was not asked */
+            by_status[b->status % RFC_STATUS_COUNT]++;
+        has_status |= b->status != RFC_STATUS_UNKNOWN;
         if (b->year - YEAR_FIRST < YEAR_COUNT) {
             has_year[b->year - YEAR_FIRST] = true;
             dated++;
         }
     }
-    if (by_status[RFC_STATUS_UNKNOWN] < s->count) {
+    if (has_status) {
         html_printf(out, "<h2>By status</h2>\n<ul class=\"choices\">\n");
         for (unsigned i = 1; i <= RFC_STATUS_COUNT; i++) {
             enum rfc_status status = i % RFC_STATUS_COUNT; /* the unknown status comes last */
@@ -394,7 +395,7 @@ static void put_list(struct buf *out, const struct page_request *v,
             "<p class=\"faint\">Results that match only part of a word are hidden (%zu). To "
             "include them, add <code>*</code> to your search term.</p>\n",
             s->hidden_count);
-    if (filters_by_brief(v) && s->undescribed_count > 0) {
+    if (s->undescribed_count > 0) {
         html_printf(out, "<p class=\"notice\">Note: the year and status of ");
         site_write_count(out, s->undescribed_count, "RFC");
         html_printf(out, " on other peers are unknown, so this list may be incomplete.</p>\n");
