@@ -3,11 +3,16 @@
  * "liveness" thread sleeps until a peer's tether closes. After an interval it connects to that
  * peer's port, and repeats this until the connection is refused, the peer returns or the record
  * expires.
+ *
+ * The "net-monitor" thread marks the peers of a network that this machine has left. Strangers may
+ * have their addresses on the current network.
  */
 #include "internal.h"
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/client/fanout.h"
+#include "p2pdi/common/net/keys.h"
+#include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
 
 #include <inttypes.h>
@@ -17,6 +22,7 @@
 #define INTERVAL_US (40 * CLOCK_US_PER_S)
 #define CONNECT_TIMEOUT_US (3 * CLOCK_US_PER_S)
 #define SUSPECTS_MAX 64 /* maximum number of concurrent probes */
+#define CHECKED_MAX 16  /* size of the cache in struct address_check */
 
 struct liveness {
     struct rs *rs;
@@ -25,6 +31,7 @@ struct liveness {
     struct net_waker *waker; /* cancels the connection attempts */
     _Atomic(bool) should_stop;
     struct wake_fd wake_fd; /* wakes the thread to stop, or when checks were added */
+    struct net_monitor *monitor;
     struct peer_record suspects[SUSPECTS_MAX];
 };
 
@@ -52,7 +59,7 @@ static size_t collect_suspects_locked(struct liveness *l, struct registry_time t
         const bool was_reached =
             peer_index_find(g->index, &cookie, t.mono_us, t.wall_s, r) == DI_OK && r->was_reached;
         tethers_schedule_check(&g->tethers, &cookie, was_reached ? t.mono_us + l->interval_us : 0);
-        if (was_reached)
+        if (was_reached && !r->is_away)
             count++;
     }
     return count;
@@ -87,6 +94,53 @@ static void run_detector(void *arg)
     }
 }
 
+struct address_check {
+    struct registry *registry;
+    struct checked_address {
+        struct addr addr;
+        bool is_lost;
+    } cache[CHECKED_MAX]; /* indexed by the address's last byte */
+};
+
+static bool check_local_addr(void *arg, const struct peer_record *r)
+{
+    struct address_check *c = arg;
+    struct registry *g = c->registry;
+    struct checked_address *a = &c->cache[r->local_addr.ip[15] % CHECKED_MAX];
+    struct peer_record changed;
+    if (!addr_equal(&a->addr, &r->local_addr))
+        *a = (struct checked_address){r->local_addr, net_has_lost_address(&r->local_addr)};
+    if (a->is_lost == r->is_away)
+        return true;
+    peer_index_set_away(g->index, &r->cookie_digest, a->is_lost);
+    if (g->on_change != NULL && peer_index_find(g->index, &r->cookie_digest, clock_mono_us(),
+                                                clock_wall_s(), &changed) == DI_OK)
+        g->on_change(g->on_change_arg, &changed);
+    return true;
+}
+
+/*
+ * Marks a peer as away while this machine does not have the address at which that peer reached it.
+ * With a key this is needless, since a stranger fails the handshake.
+ */
+static void check_local_addrs(struct registry *g)
+{
+    if (net_keys_are_used())
+        return;
+    lock_acquire(&g->lock);
+    peer_index_walk(g->index, PEER_WALK_ACTIVE, clock_mono_us(), clock_wall_s(), check_local_addr,
+                    &(struct address_check){.registry = g});
+    lock_release(&g->lock);
+}
+
+static void on_network_change(void *arg, bool woke)
+{
+    struct rs *rs = arg;
+    (void)woke;
+    check_local_addrs(rs->registry);
+    server_wake(rs->service.server);
+}
+
 enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **out)
 {
     struct liveness *l = calloc(1, sizeof(*l));
@@ -101,6 +155,7 @@ enum di_err liveness_new(struct rs *rs, int64_t interval_us, struct liveness **o
         liveness_free(l);
         return DI_NOMEM;
     }
+    check_local_addrs(rs->registry);
     *out = l;
     return DI_OK;
 }
@@ -117,7 +172,7 @@ void liveness_start(struct liveness *l)
 static bool restore_tether(void *arg, const struct peer_record *r)
 {
     const struct liveness *l = arg;
-    if (!r->was_reached || r->is_dead)
+    if (!r->was_reached || (r->is_dead && !r->is_away))
         return true;
     return tethers_restore_check(&l->rs->registry->tethers, &r->cookie_digest,
                                  clock_mono_us() + l->interval_us);
@@ -126,6 +181,9 @@ static bool restore_tether(void *arg, const struct peer_record *r)
 void liveness_resume(struct liveness *l)
 {
     struct registry *g = l->rs->registry;
+    if (!addr_is_loopback(server_addr(l->rs->service.server)) &&
+        net_monitor_start(on_network_change, l->rs, &l->monitor) == DI_OK)
+        on_network_change(l->rs, false); /* for a change since liveness_new */
     lock_acquire(&g->lock);
     peer_index_walk(g->index, PEER_WALK_ACTIVE, clock_mono_us(), clock_wall_s(), restore_tether, l);
     const bool has_checks = g->tethers.check_queue != NULL;
@@ -140,6 +198,7 @@ void liveness_free(struct liveness *l)
 {
     if (l == NULL)
         return;
+    net_monitor_free(l->monitor);
     if (l->thread.is_started) {
         l->should_stop = true;
         net_waker_wake(l->waker);

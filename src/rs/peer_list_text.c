@@ -234,25 +234,28 @@ const struct list_source rs_list_source = {.read_version = read_version, .write 
 struct sample_writer {
     struct buf text;
     const struct addr *local_addr;
-    bool wants_all_holds;
+    enum rs_sample_kind kind;
 };
 
 static bool write_sampled_row(void *arg, const struct peer_record *r)
 {
     struct sample_writer *s = arg;
     struct peer_record placed = *r;
+    if (s->kind == RS_SAMPLE_FOR_ORIGINAL && r->is_in_grace)
+        return true;
     rs_rewrite_local_host(&placed, s->local_addr);
-    if (s->wants_all_holds && r->holds_on_request != NULL)
+    if (s->kind == RS_SAMPLE_ALL_HOLDS && r->holds_on_request != NULL)
         placed.holds = r->holds_on_request;
     write_row(&s->text, &placed);
     return true;
 }
 
 enum di_err rs_list_sample(struct registry *g, size_t n, uint32_t except_id,
-                           const struct addr *local, bool all_holds, struct shared_body **out)
+                           const struct addr *local, enum rs_sample_kind kind,
+                           struct shared_body **out)
 {
     uint64_t seed = 0;
-    struct sample_writer sample = {.local_addr = local, .wants_all_holds = all_holds};
+    struct sample_writer sample = {.local_addr = local, .kind = kind};
     random_secret(&seed, sizeof(seed));
     buf_init(&sample.text, SAMPLE_TEXT_MAX);
     wire_peer_header_format(&sample.text);

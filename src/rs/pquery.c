@@ -87,8 +87,9 @@ static enum di_err get_sample(struct rs *rs, const struct pquery_request *k,
                               struct pquery_response *a)
 {
     const size_t n = (size_t)DI_MIN(k->rows_max, RS_CLIENT_ROWS_MAX);
-    const enum di_err err = rs_list_sample(rs->registry, n, k->client_id, &k->list_key.local_addr,
-                                           k->wants_all_holds, &a->body.page);
+    const enum di_err err =
+        rs_list_sample(rs->registry, n, k->client_id, &k->list_key.local_addr,
+                       k->wants_all_holds ? RS_SAMPLE_ALL_HOLDS : RS_SAMPLE_PLAIN, &a->body.page);
     if (err == DI_OK)
         a->row_count = rs_list_omit_peer(a->body.page, 0, &a->body);
     return err;
@@ -188,8 +189,8 @@ static void send_pickle(struct service_request *q)
     struct shared_body *page = NULL;
     struct buf head, pickle;
     const struct addr local = rs_list_local_addr(q->conn);
-    enum di_err err =
-        rs_list_sample(rs_from_request(q)->registry, PICKLE_ROWS_MAX, 0, &local, false, &page);
+    enum di_err err = rs_list_sample(rs_from_request(q)->registry, PICKLE_ROWS_MAX, 0, &local,
+                                     RS_SAMPLE_FOR_ORIGINAL, &page);
     if (err != DI_OK) {
         service_send_failure(q, err);
         return;
@@ -225,7 +226,7 @@ void rs_on_pquery(struct service_request *q)
                          w->since_version); /* a version that is too long cannot be ours */
     if (w->has_cookie) {
         struct peer_record self = {0};
-        enum di_err err = registry_renew(rs_from_request(q)->registry, w, NULL, &self);
+        enum di_err err = registry_renew(rs_from_request(q)->registry, q, NULL, &self);
         if (err != DI_OK && err != DI_CLOSED && w->form != WIRE_LINE) {
             service_send_failure(q, err);
             return;

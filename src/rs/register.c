@@ -239,7 +239,8 @@ void rs_on_register(struct service_request *q)
         service_send_error(q, 400, "Port must be at least 1024; listen on an unprivileged port");
         return;
     }
-    struct peer_record r = {.addr = *server_conn_remote(q->conn)};
+    struct peer_record r = {.addr = *server_conn_remote(q->conn),
+                            .local_addr = *server_conn_local(q->conn)};
     if (!quota_take(&rs_from_request(q)->registration_quota, registration_rate, &r.addr,
                     q->now_us)) {
         STATS_ADD(q->service->stats, registrations_limited_total, 1);
@@ -342,7 +343,7 @@ void rs_on_keep_alive(struct service_request *q)
 {
     struct peer_record r = {0};
     const struct addr *from = q->parsed->form == WIRE_LINE ? NULL : server_conn_remote(q->conn);
-    enum di_err err = registry_renew(rs_from_request(q)->registry, q->parsed, from, &r);
+    enum di_err err = registry_renew(rs_from_request(q)->registry, q, from, &r);
     q->peer_id = r.peer_id;
     if (err != DI_OK) {
         service_send_failure(q, err);

@@ -110,9 +110,10 @@ void registry_close(struct registry *g)
         return;
     if (g->store != NULL) {
         lock_acquire(&g->lock);
-        (void)registry_tick_locked(g); /* the wall clock may have changed since the last tick */
+        /* The wall clock may have changed since the last tick. */
+        const struct registry_time t = registry_tick_locked(g);
         lock_release(&g->lock);
-        record_store_close(g->store);
+        record_store_close_at(g->store, t.wall_s);
     }
     tethers_free(&g->tethers);
     peer_index_free(g->index);
@@ -301,6 +302,16 @@ static void set_version_locked(struct registry *g, const char *version, struct p
     memcpy(r->version, version, sizeof(r->version));
 }
 
+/* Stores the address at which the peer has just reached the server, in *r and in the index. */
+static void set_local_addr_locked(struct registry *g, const struct addr *local,
+                                  struct peer_record *r)
+{
+    lock_assert_held(&g->lock);
+    peer_index_set_local_addr(g->index, &r->cookie_digest, local);
+    r->local_addr = *local;
+    r->is_dead = r->is_away = false;
+}
+
 enum di_err registry_register_locked(struct registry *g, struct peer_record *r, bool must_exist,
                                      uint32_t process_id)
 {
@@ -320,6 +331,7 @@ enum di_err registry_register_locked(struct registry *g, struct peer_record *r, 
         return err;
     tethers_update_addr(&g->tethers, &r->cookie_digest, process_id, &r->addr);
     set_version_locked(g, wanted.version, r);
+    set_local_addr_locked(g, &wanted.local_addr, r);
     const bool displaces = has_rival && rival.peer_id != r->peer_id;
     stage_displaced_locked(g, displaces ? &rival : NULL);
     stage_change_locked(g, r);
@@ -339,7 +351,7 @@ static bool is_on_all_interfaces(const struct addr *at)
            net_probe_port(&loopback, clock_mono_us() + LOOPBACK_TIMEOUT_US, NULL) == DI_OK;
 }
 
-/* Queues the record for the store after its peer was found reachable or dead. Does not block. */
+/* Queues the record for the store after a change that no client waits for. Does not block. */
 static void store_status_locked(struct registry *g, const struct peer_record *r)
 {
     g->unsaved_count = 0;
@@ -468,9 +480,11 @@ static enum di_err restart_ttl_locked(struct registry *g, const struct wire_requ
     return peer_index_renew(g->index, &cookie, t.mono_us, t.wall_s, r);
 }
 
-enum di_err registry_renew(struct registry *g, const struct wire_request *w,
+enum di_err registry_renew(struct registry *g, const struct service_request *q,
                            const struct addr *from, struct peer_record *r)
 {
+    const struct wire_request *w = q->parsed;
+    const struct addr *local = server_conn_local(q->conn);
     struct sha256 cookie;
     enum di_err err = registry_cookie_digest(w, &cookie);
     if (err != DI_OK)
@@ -488,6 +502,11 @@ enum di_err registry_renew(struct registry *g, const struct wire_request *w,
     char version[PEER_VERSION_SIZE];
     wire_parse_version(w->user_agent, version);
     set_version_locked(g, version, r);
+    if (r->is_active && !addr_same_host(local, &r->local_addr) &&
+        !has_moved(server_conn_remote(q->conn), &r->addr)) {
+        set_local_addr_locked(g, local, r);
+        store_status_locked(g, r);
+    }
     if (g->on_change != NULL)
         g->on_change(g->on_change_arg, r);
     if (w->method == WIRE_KEEP_ALIVE)

@@ -16,12 +16,13 @@
 #define MEMBERS 12
 #define CLIENTS 3
 #define TTL_S 7200
+#define GRACE_S 90
 
 static struct record {
     const char *cookie; /* NULL: it has never registered */
     uint32_t peer, registrations;
     int host, port; /* the server reaches only PEER_PORT */
-    bool is_reached;
+    bool is_reached, is_in_grace;
     int64_t ends_s, registered_s;
     char name[16], holds[16];
 } records[MEMBERS];
@@ -72,6 +73,7 @@ static void enrol(struct record *r)
             other->ends_s = 0;
     r->registered_s = now_s();
     r->ends_s = now_s() + TTL_S;
+    r->is_in_grace = false;
     r->registrations++;
     r->is_reached = r->port == PEER_PORT;
     r->holds[0] = '\0';
@@ -94,6 +96,7 @@ static void renew(struct record *r)
     seeded_step("peer %u renews, and holds '%s'", r->peer, r->holds);
     if (was_active) {
         r->ends_s = now_s() + TTL_S;
+        r->is_in_grace = false;
         r->is_reached = r->port == PEER_PORT;
     }
     expect_status(scene_ask(r->host, SERVER, "KEEP-ALIVE" V1 "Cookie: %s\r\n%s", r->cookie, field),
@@ -123,9 +126,13 @@ static void restart(void)
     seeded_step("the server restarts");
     scene_stop_server();
     compare_start_server();
-    for (struct record *r = records; r < records + MEMBERS; r++) { /* neither is stored */
-        r->holds[0] = '\0';
+    for (struct record *r = records; r < records + MEMBERS; r++) {
+        r->holds[0] = '\0'; /* neither is stored */
         r->is_reached = false;
+        if (is_active(r) && !r->is_in_grace && r->ends_s < now_s() + GRACE_S) {
+            r->ends_s = now_s() + GRACE_S;
+            r->is_in_grace = true;
+        }
     }
 }
 

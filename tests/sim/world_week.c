@@ -234,6 +234,8 @@ static bool look_at(void *arg, const struct peer_record *r)
             w.now_us - m->lost_us <= (PEER_TTL_S + 1) * SECOND)
             return true;
     }
+    if (r->is_in_grace && r->ttl_s <= 90)
+        return true;
     addr_format(&r->addr, at);
     world_broken("peer %u is listed at %s, where nobody is", r->peer_id, at);
     return true;

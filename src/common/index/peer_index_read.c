@@ -27,6 +27,11 @@ struct tunnel_peer *peer_index_find_tunnel_peer(const struct peer_index *ix, uin
     return g;
 }
 
+static bool is_listed_as_dead(const struct stored_peer *r)
+{
+    return r->is_dead || r->is_away;
+}
+
 enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_peer *r,
                              int64_t now_us, int64_t wall_s, struct peer_record *out)
 {
@@ -42,7 +47,9 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_pe
         .cookie_digest = r->cookie_digest,
         .addr = r->addr,
         .is_active = active,
-        .is_dead = active && r->is_dead,
+        .is_dead = active && is_listed_as_dead(r),
+        .is_away = active && r->is_away,
+        .is_in_grace = active && r->is_in_grace,
         .is_reachable = active && r->is_reachable,
         .was_reached = active && r->was_reached,
         .is_on_all_interfaces = r->is_reachable && r->is_on_all_interfaces,
@@ -61,6 +68,7 @@ enum di_err peer_record_copy(const struct peer_index *ix, const struct stored_pe
         out->tunnel_tag = tunnel->tag;
         out->rtt_us = tunnel->rtt_us;
     }
+    memcpy(out->local_addr.ip, r->local_ip, sizeof(r->local_ip));
     memcpy(out->name, r->packed_strings, name_size);
     memcpy(out->version, ix->versions[r->version_index], sizeof(out->version));
     memcpy(out->os, r->packed_strings + name_size, strlen(r->packed_strings + name_size) + 1);
@@ -173,7 +181,8 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, 
         ix->active_records[j]->active_index = (uint32_t)j;
         ix->active_records[i] = r;
         r->active_index = (uint32_t)i;
-        if (r->peer_id == excluded_peer || r->is_dead || !peer_record_is_active(r, now_us))
+        if (r->peer_id == excluded_peer || is_listed_as_dead(r) ||
+            !peer_record_is_active(r, now_us))
             continue;
         if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             return;
@@ -182,7 +191,8 @@ void peer_index_sample(struct peer_index *ix, size_t n, uint32_t excluded_peer, 
     for (size_t i = 0; i < ix->active_count && n > 0; i++) {
         const struct stored_peer *r = ix->active_records[i];
 
-        if (r->peer_id == excluded_peer || !r->is_dead || !peer_record_is_active(r, now_us))
+        if (r->peer_id == excluded_peer || !is_listed_as_dead(r) ||
+            !peer_record_is_active(r, now_us))
             continue;
         if (!visit_record_copy(ix, r, now_us, wall_s, visit, arg))
             return;

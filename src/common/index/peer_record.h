@@ -1,6 +1,6 @@
 /*
  * The data structures of the RS's registry, shared by peer_index.c (writing) and peer_index_read.c
- * (reading). There may be a million records of 136 bytes each, plus strings, tables and arrays.
+ * (reading). There may be a million records of 152 bytes each, plus strings, tables and arrays.
  */
 #ifndef P2PDI_INDEX_PEER_RECORD_H
 #define P2PDI_INDEX_PEER_RECORD_H
@@ -26,6 +26,8 @@ struct stored_peer {
     bool is_reachable : 1;
     bool is_on_all_interfaces : 1;
     bool is_dead : 1;
+    bool is_away : 1;
+    bool is_in_grace : 1;
     bool was_reached : 1;
     unsigned holds_kind : 2; /* enum holds_kind */
     uint32_t peer_id;
@@ -41,8 +43,9 @@ struct stored_peer {
     struct change_node change;
     char *packed_strings; /* host name, OS and, unless HOLDS_NONE, the RFC list; each ends in NUL */
     struct day_counts registrations;
+    uint8_t local_ip[16]; /* see peer_record.local_addr */
 };
-_Static_assert(sizeof(struct stored_peer) <= 136, "struct record is larger than expected");
+_Static_assert(sizeof(struct stored_peer) <= 152, "struct record is larger than expected");
 
 /* An active peer that serves through tunnels. */
 struct tunnel_peer {

@@ -83,3 +83,21 @@ bool net_source_address(const struct addr *to, struct addr *out)
     close(fd);
     return found;
 }
+
+bool net_has_lost_address(const struct addr *a)
+{
+    struct addr host = *a;
+    struct sockaddr_storage sa;
+
+    if (addr_is_any(a) || addr_is_loopback(a))
+        return false;
+    host.port = 0;
+
+    const socklen_t len = sockaddr_from_addr(&host, &sa);
+    const int fd = system_socket(sa.ss_family, SOCK_DGRAM);
+    const bool is_lost = fd >= 0 && bind(fd, (struct sockaddr *)&sa, len) != 0 &&
+                         (errno == EADDRNOTAVAIL || errno == ENODEV);
+
+    close_if_open(fd);
+    return is_lost;
+}

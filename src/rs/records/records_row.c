@@ -75,6 +75,19 @@ enum di_err record_row_write_reached(sqlite3_stmt *put, sqlite3_stmt *forget,
     return sqlite_step_and_reset(stmt);
 }
 
+enum di_err record_row_write_contact(sqlite3_stmt *put, const struct record_row *row)
+{
+    const struct peer_record *r = &row->record;
+    if (row->is_deleted || !r->is_active || addr_is_any(&r->local_addr))
+        return DI_OK;
+    (void)sqlite3_bind_blob(put, 1, &r->cookie_digest, sizeof r->cookie_digest, SQLITE_STATIC);
+    (void)sqlite3_bind_blob(put, 2, r->addr.ip, sizeof r->addr.ip, SQLITE_STATIC);
+    (void)sqlite3_bind_int(put, 3, r->addr.port);
+    (void)sqlite3_bind_int64(put, 4, r->is_in_grace ? row->expires_s : 0);
+    (void)sqlite3_bind_blob(put, 5, r->local_addr.ip, sizeof r->local_addr.ip, SQLITE_STATIC);
+    return sqlite_step_and_reset(put);
+}
+
 static bool read_blob(sqlite3_stmt *row, int column, void *out, size_t size)
 {
     const void *bytes = sqlite3_column_blob(row, column);
@@ -152,6 +165,8 @@ enum di_err record_row_read(sqlite3_stmt *row, int64_t wall_s, struct stored_rec
     r->end_time_s = expires_s;
     r->was_reached = r->is_active && read_number(row, 10, INT64_MAX, &dead_until_s);
     r->is_dead = r->was_reached && dead_until_s == expires_s;
+    r->is_in_grace = r->is_active && sqlite3_column_int64(row, 11) == expires_s;
+    (void)read_blob(row, 12, r->local_addr.ip, sizeof r->local_addr.ip);
     r->registration_count = count_recent_registrations(out, wall_s);
     return DI_OK;
 }

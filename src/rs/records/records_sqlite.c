@@ -38,6 +38,11 @@
  */
 #define RENEW_LATER_US (PEER_TTL_S / 2 * CLOCK_US_PER_S)
 
+/* How long a restarted server waits for its peers, which try to reach it at least once a minute. */
+#define GRACE_S 90
+/* The longest downtime after which the peers may well be running still: a long weekend. */
+#define GRACE_DOWNTIME_MAX_S (INT64_C(4) * 24 * 3600)
+
 /*
  * The largest file, in bytes, that gets SQLite's quick_check when it is opened. Larger files skip
  * it, since loading the records reads every page anyway.
@@ -71,7 +76,7 @@ struct record_store {
      * first put.
      */
     sqlite3 *db;
-    sqlite3_stmt *put_stmt, *put_reached_stmt;
+    sqlite3_stmt *put_stmt, *put_reached_stmt, *put_contact_stmt;
     sqlite3_stmt *delete_stmt, *delete_reached_stmt;
     sqlite3_stmt *renew_stmt;
     bool is_failing; /* the last transaction failed, and that was logged */
@@ -241,6 +246,8 @@ static enum di_err write_batch(struct record_store *s, const struct change_batch
         err = record_row_write(s->put_stmt, s->delete_stmt, row);
         if (err == DI_OK)
             err = record_row_write_reached(s->put_reached_stmt, s->delete_reached_stmt, row);
+        if (err == DI_OK)
+            err = record_row_write_contact(s->put_contact_stmt, row);
     }
     for (const struct waiting_renewal *w = b->renewals; w != NULL && err == DI_OK; w = w->hh.next)
         err = write_renewal(s, w);
@@ -321,6 +328,17 @@ static enum di_err run_statement(sqlite3 *db, const char *sql, int64_t first, in
 }
 
 /*
+ * Extends the records of the peers that could not renew while the server was down. Without them, a
+ * client would take the empty list for a network without RFCs.
+ */
+static enum di_err grant_grace(struct record_store *s, int64_t wall_s)
+{
+    const enum di_err err = run_statement(s->db, CONTACT_GRANT_GRACE, wall_s + GRACE_S,
+                                          wall_s - GRACE_DOWNTIME_MAX_S + PEER_TTL_S);
+    return err == DI_OK ? run_statement(s->db, RECORDS_EXTEND, wall_s + GRACE_S, 0) : err;
+}
+
+/*
  * Clamps expiry times that are too far in the future, and deletes old records. Otherwise each start
  * would grant a full TTL again, and would load obsolete records.
  */
@@ -329,6 +347,8 @@ static enum di_err clamp_and_prune(struct record_store *s, int64_t wall_s, size_
     enum di_err err = run_statement(s->db, RECORDS_CLAMP, wall_s + PEER_TTL_S, 0);
     if (err == DI_OK)
         err = run_statement(s->db, REACHED_DELETE_OLD, wall_s, 0);
+    if (err == DI_OK)
+        err = run_statement(s->db, CONTACT_DELETE_OLD, wall_s, 0);
     int before = sqlite3_total_changes(s->db);
     if (err == DI_OK)
         err = run_statement(s->db, RECORDS_DELETE_OLD, wall_s, wall_s - PEER_WINDOW_S);
@@ -371,6 +391,8 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
 {
     enum di_err err = sqlite_run(s->db, "BEGIN IMMEDIATE");
     if (err == DI_OK)
+        err = grant_grace(s, wall_s);
+    if (err == DI_OK)
         err = clamp_and_prune(s, wall_s, keep_max);
     if (err == DI_OK)
         err = read_all_records(s, wall_s, visit, arg);
@@ -396,6 +418,7 @@ static void store_free(struct record_store *s)
     (void)sqlite3_finalize(s->delete_stmt);
     (void)sqlite3_finalize(s->put_reached_stmt);
     (void)sqlite3_finalize(s->delete_reached_stmt);
+    (void)sqlite3_finalize(s->put_contact_stmt);
     (void)sqlite3_finalize(s->renew_stmt);
     (void)sqlite3_close_v2(s->db);
     cond_fini(&s->wake);
@@ -407,11 +430,18 @@ static void store_free(struct record_store *s)
 
 void record_store_close(struct record_store *s)
 {
+    record_store_close_at(s, 0);
+}
+
+void record_store_close_at(struct record_store *s, int64_t wall_s)
+{
     lock_acquire(&s->lock);
     s->is_closing = true;
     cond_signal(&s->wake);
     lock_release(&s->lock);
     thread_join(&s->thread);
+    if (wall_s != 0) /* after a failure, some expired records get a needless grace period */
+        (void)!run_statement(s->db, CONTACT_DELETE_OLD, wall_s, 0);
     store_free(s);
 }
 
@@ -441,6 +471,10 @@ static enum di_err open_db(struct record_store *s)
         err = sqlite_prepare(s->db, REACHED_PUT, &s->put_reached_stmt);
     if (err == DI_OK)
         err = sqlite_prepare(s->db, REACHED_DELETE, &s->delete_reached_stmt);
+    if (err == DI_OK)
+        err = sqlite_run(s->db, CONTACT_CREATE);
+    if (err == DI_OK)
+        err = sqlite_prepare(s->db, CONTACT_PUT, &s->put_contact_stmt);
     return err;
 }
 

@@ -1,14 +1,29 @@
 #!/bin/bash
-# A laptop runs the server and a peer, and gets another address. Its server still lists the colleague, whose address may be a
-# stranger's by now. So the colleague hears no words until the server has heard from it again.
+# A laptop runs the server and a peer, and gets another address. Its colleague's address may be a stranger's by now. So the
+# colleague is not listed, and hears no words, until the server has heard from it again.
 # shellcheck source=tests/integration/helpers/cable.sh
 source "$(dirname "$0")/../helpers/cable.sh"
 # shellcheck source=tests/integration/helpers/lib_web.sh
 source "$(dirname "$0")/../helpers/lib_web.sh"
 
+restart_server() {
+    if [[ -n ${pid[rs]-} ]]; then
+        kill -TERM "${pid[rs]}"
+        ended rs 143
+    fi
+    start rs rs --listen :65423 --state "$work/rs.state" --json
+    event rs listening
+}
+# move FROM TO: changes this machine's address.
+move() {
+    ip address del "$1/24" dev v0
+    ip address add "$2/24" dev v0
+}
+lists_colleague() { expect 0 peers peers && contains peers.log 10.9.0.2; }
+omits_colleague() { ! lists_colleague; }
+
 unset P2PDI_DEFAULT_RS
-start rs rs --listen :65423 --state "$work/rs.state" --json
-event rs listening
+restart_server
 rs=127.0.0.1:65423
 document a.rfcs 10
 document b.rfcs 20
@@ -18,12 +33,26 @@ with_factor 4 start_peer a
 offer a 1
 shows "http://$at/search?q=document" read/20
 
-cable=$(ip -o address show to 10.9.0.1 | awk '{ print $2 }')
+# The peer notices a change of its own address even while the server still lists the colleague.
 freeze "${pid[b]}"
-ip address del 10.9.0.1/24 dev "$cable"
-ip address add 10.9.0.77/24 dev "$cable"
+ip address add 10.7.0.1/24 dev v0
+ip route add 10.9.0.2 dev v0 src 10.7.0.1
 answers 200 "http://$at/search?q=document+alpha"
 has page read/10 'this machine has changed networks'
+ip address del 10.7.0.1/24 dev v0
+
+# For the server, only the address at which the colleague reached it counts, even if that is a secondary one.
+move 10.9.0.1 10.9.0.50
+eventually omits_colleague
+ip address add 10.9.0.1/24 dev v0
+eventually lists_colleague
+restart_server
+lists_colleague || fail 'the colleague is not listed after a restart'
+ip address del 10.9.0.1/24 dev v0
+
+move 10.9.0.50 10.9.0.77
+restart_server
+omits_colleague || fail 'a restart revives an address of another network'
 
 kill -CONT "${pid[b]}"
 until=$((SECONDS + patience))

@@ -66,6 +66,120 @@ TEST_WITH(a_clock_that_was_wrong_extends_a_ttl_once, records_make_dir, NULL)
     }
 }
 
+#define HOUR_S INT64_C(3600)
+#define DAY_S (24 * HOUR_S)
+
+static void make_with_local_addr(struct stored_record *r, uint32_t peer)
+{
+    records_make(r, peer);
+    r->record.local_addr = addr_ipv4(192, 0, 2, 200, 0);
+}
+
+/* Runs a server from start_s to stop_s; 0: until it crashes. Returns a bit for each active peer. */
+static unsigned active_after_start(int64_t start_s, int64_t stop_s)
+{
+    struct records_loaded l = {0};
+    struct record_store *s = records_open();
+    unsigned active = 0;
+    assert_int_equal(record_store_load(s, start_s, 100, records_on_loaded, &l), DI_OK);
+    record_store_close_at(s, stop_s);
+    for (size_t i = 0; i < l.count; i++)
+        if (l.record[i].record.is_active)
+            active |= 1U << l.record[i].record.peer_id;
+    free(l.record);
+    return active;
+}
+
+TEST_WITH(only_live_peers_with_a_local_address_get_a_grace_period, records_make_dir, NULL)
+{
+    enum { LIVE = 1, DEAD, LEFT, ORIGINAL, NO_ADDRESS, END };
+    struct stored_record r[END];
+    struct records_loaded l;
+    struct record_store *s = records_open();
+    for (uint32_t peer = LIVE; peer < END; peer++)
+        make_with_local_addr(&r[peer], peer);
+    r[DEAD].record.was_reached = r[DEAD].record.is_dead = true;
+    r[NO_ADDRESS].record.local_addr = (struct addr){0};
+    (void)snprintf(r[ORIGINAL].record.os, PEER_NAME_SIZE, "original");
+    assert_int_equal(records_put_all(s, &r[LIVE], END - LIVE), DI_OK);
+    r[LEFT].record.is_active = false;
+    assert_int_equal(records_put(s, &r[LEFT]), DI_OK);
+    record_store_close_at(s, NOW_S + 10);
+
+    assert_int_equal(active_after_start(NOW_S + DAY_S, 0), 1U << LIVE);
+    records_load_at(NOW_S + DAY_S + 10, &l);
+    assert_true(l.record[0].record.is_in_grace);
+    assert_int_equal(l.record[0].record.ttl_s, 80);
+    assert_true(addr_equal(&l.record[0].record.local_addr, &r[LIVE].record.local_addr));
+    free(l.record);
+}
+
+TEST(a_grace_period_is_given_once_and_only_to_a_peer_that_was_active_at_a_recent_stop)
+{
+    /* The peer registers at time 0. Each run has a start, a stop (0: a crash) and a result. */
+    static const struct {
+        int64_t start_s, stop_s;
+        bool is_active;
+    } histories[][3] = {
+        {{1, 10, true}, {DAY_S, DAY_S + 10, true}, {2 * DAY_S, 0, false}},
+        {{1, 0, true}, {4 * DAY_S - 1, 0, true}, {4 * DAY_S + 90, 0, false}},
+        {{1, 10, true}, {4 * DAY_S + 1, 4 * DAY_S + 10, false}, {4 * DAY_S + 20, 0, false}},
+        {{1, 10, true}, {7 * DAY_S, 0, false}, {14 * DAY_S, 0, false}},
+        {{1, 3 * HOUR_S, true}, {3 * HOUR_S + 5, 0, false}, {DAY_S, 0, false}},
+        {{1, 10, true}, {PEER_TTL_S - 5, 0, true}, {PEER_TTL_S + 5, 0, true}},
+    };
+    for (size_t i = 0; i < sizeof histories / sizeof histories[0]; i++) {
+        struct stored_record r;
+        assert_int_equal(records_make_dir(NULL), 0);
+        struct record_store *s = records_open();
+        make_with_local_addr(&r, 1);
+        assert_int_equal(records_put(s, &r), DI_OK);
+        record_store_close(s);
+        for (size_t run = 0; run < 3; run++) {
+            const int64_t stop_s = histories[i][run].stop_s;
+            if ((active_after_start(NOW_S + histories[i][run].start_s,
+                                    stop_s != 0 ? NOW_S + stop_s : 0) != 0) !=
+                histories[i][run].is_active)
+                fail_msg("history %zu, run %zu", i, run);
+        }
+    }
+}
+
+TEST_WITH(after_a_crash_the_last_renewal_shows_who_was_active, records_make_dir, NULL)
+{
+    struct stored_record r[2];
+    struct record_store *s = records_open();
+    make_with_local_addr(&r[0], 1);
+    make_with_local_addr(&r[1], 2);
+    assert_int_equal(records_put_all(s, r, 2), DI_OK);
+    assert_int_equal(record_store_renew(s, &r[1].record.cookie_digest, NOW_S + 3 * HOUR_S), DI_OK);
+    record_store_close(s);
+    assert_int_equal(active_after_start(NOW_S + DAY_S, 0), 1U << 2);
+}
+
+TEST_WITH(a_file_without_local_addresses_keeps_its_records_and_gains_the_table, records_make_dir,
+          NULL)
+{
+    struct stored_record r;
+    struct records_loaded l;
+    sqlite3 *db = NULL;
+    records_keep_one(1);
+    assert_int_equal(sqlite3_open(records_path, &db), SQLITE_OK);
+    assert_int_equal(sqlite3_exec(db, "DROP TABLE contact", NULL, NULL, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_close(db), SQLITE_OK);
+
+    struct record_store *s = records_open();
+    make_with_local_addr(&r, 2);
+    assert_int_equal(records_put(s, &r), DI_OK);
+    record_store_close(s);
+    records_load_at(NOW_S + 100, &l);
+    assert_int_equal(l.count, 2);
+    assert_int_equal(l.record[0].record.ttl_s, PEER_TTL_S - 100);
+    assert_true(addr_is_any(&l.record[0].record.local_addr));
+    assert_true(addr_equal(&l.record[1].record.local_addr, &r.record.local_addr));
+    free(l.record);
+}
+
 /* A run that is killed before it syncs: its correction is in the log, and not yet on the disk. */
 static void correct_and_die(int64_t wall_s)
 {

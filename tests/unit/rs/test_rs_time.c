@@ -5,6 +5,7 @@
 #include "../skipped_time.h"
 #include "rs_fixture.h"
 
+#include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/stats/snapshot.h"
 
 #include <string.h>
@@ -55,6 +56,56 @@ TEST_RS(after_a_restart_the_ttl_counts_from_the_last_renewal)
         caller_close(&standing);
         assert_in_range(only_row().ttl_s, 6000, 6200);
     }
+}
+
+static void restart_after(int64_t downtime_s)
+{
+    rs_stop(rs);
+    rs = NULL;
+    skipped_s += downtime_s;
+    restart(0);
+}
+
+static bool is_shown_to_the_original(void)
+{
+    static const char request[] = "PQUERY P2P-DI/1.0 Host: 127.0.0.1 Cookie: 76 Port: 20002";
+    const int64_t deadline_us = clock_mono_us() + WORLD_WAIT_US;
+    char reply[4096];
+    struct net_stream *s = NULL;
+    size_t len = 0, got = 0;
+
+    assert_int_equal(net_stream_open(rs_addr(rs), deadline_us, NULL, &s), DI_OK);
+    assert_int_equal(net_stream_send(s, request, strlen(request), deadline_us), DI_OK);
+    for (; len == 0 || reply[len - 1] != '.'; len += got) /* a pickle ends with a full stop */
+        assert_int_equal(net_stream_recv(s, reply + len, sizeof(reply) - len, &got, deadline_us),
+                         DI_OK);
+    net_stream_close(s);
+    return memmem(reply, len, "20001", 5) != NULL;
+}
+
+TEST_RS(after_a_night_off_the_server_waits_for_each_peer_once)
+{
+    const uint64_t cookie = join();
+
+    for (int night = 0; night < 2; night++) {
+        restart_after(36000);
+        assert_in_range(only_row().ttl_s, 1, 90);
+        assert_false(is_shown_to_the_original());
+        assert_int_equal(ask_anew("KEEP-ALIVE", cookie, ""), 200);
+        assert_true(is_shown_to_the_original());
+    }
+    restart_after(36000);
+    (void)only_row();
+    restart_after(36000);
+    assert_int_equal(ask_anew("PQUERY", 0, ""), 204);
+}
+
+TEST_RS(a_restart_revives_no_record_that_expired_while_the_server_ran)
+{
+    (void)join();
+    skipped_s += PEER_TTL_S + 10;
+    restart(0);
+    assert_int_equal(ask_anew("PQUERY", 0, ""), 204);
 }
 
 TEST_RS(the_number_of_registrations_survives_a_restart)

@@ -38,8 +38,11 @@ struct peer_record {
     uint32_t peer_id;            /* public id, from 1, stable for a cookie */
     struct sha256 cookie_digest; /* digest of the cookie's decimal text; never shown */
     struct addr addr;            /* the registration's source host, with the announced port */
+    struct addr local_addr;      /* where the peer reached the RS; zero if unknown */
     bool is_active;
-    bool is_dead;      /* still registered, but the peer exited without LEAVE */
+    bool is_dead;      /* still registered, but the peer exited without LEAVE, or is_away is set */
+    bool is_away;      /* the RS's machine has lost local_addr. Not stored */
+    bool is_in_grace;  /* active only because the RS has restarted, and waits for a renewal */
     bool is_reachable; /* the RS could connect to that address. Not stored */
     bool was_reached;  /* like `is_reachable`, but survives a restart of the RS */
     bool
@@ -130,6 +133,11 @@ enum di_err peer_index_find_tunnel(struct peer_index *ix, uint32_t peer, int64_t
                                    int64_t wall_s, struct peer_record *out) DI_MUST_CHECK;
 /* Marks the peer as dead until it registers or renews. Both transitions appear in deltas. */
 void peer_index_set_dead(struct peer_index *ix, const struct sha256 *cookie);
+/* Records the address at which the peer has just reached the RS, and clears is_away. */
+void peer_index_set_local_addr(struct peer_index *ix, const struct sha256 *cookie,
+                               const struct addr *local);
+/* Sets or clears is_away, which appears in deltas. A visitor of PEER_WALK_ACTIVE may call this. */
+void peer_index_set_away(struct peer_index *ix, const struct sha256 *cookie, bool is_away);
 /* Retrieves and clears the cookie of the last evicted record. Returns false if there is none. */
 bool peer_index_pop_evicted(struct peer_index *ix, struct sha256 *cookie);
 /* Handles LEAVE: deactivates the record. Idempotent. Returns DI_NOT_FOUND for an unknown cookie. */

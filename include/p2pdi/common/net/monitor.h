@@ -33,6 +33,11 @@ void net_monitor_free(struct net_monitor *s);
  * route. Sends nothing.
  */
 bool net_source_address(const struct addr *to, struct addr *out);
+/*
+ * Is it certain that this machine does not have the address? Unlike net_is_own_address, this
+ * recognises an interface's secondary addresses.
+ */
+bool net_has_lost_address(const struct addr *a);
 /* Does the address belong to this machine? */
 static inline bool net_is_own_address(const struct addr *a)
 {

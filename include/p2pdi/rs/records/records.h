@@ -30,7 +30,8 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
  * Calls `visit` for each record, in ascending order of peer id. Call this function before the first
  * record_store_put. A record's ttl_s comes from its stored expiry, and is between 0 and 7200.
  *
- * First deletes the records that have been inactive for PEER_WINDOW_S. If more than keep_max
+ * First grants a grace period to the peers that were active when the server stopped (PROTOCOL.md
+ * "After a restart"). Then deletes the records that have been inactive for PEER_WINDOW_S. If more than keep_max
  * records are left, deletes the inactive records with the lowest ids. The record with the highest
  * id stays, so that no id is given twice. After a failure nothing has changed on the disk.
  */
@@ -63,5 +64,7 @@ enum di_err record_store_renew_later(struct record_store *s, const struct sha256
 uint64_t record_store_size_bytes(struct record_store *s);
 /* Commits the queued changes and calls their callbacks. Then closes and frees the store. */
 void record_store_close(struct record_store *s);
+/* Like record_store_close. The records that have expired at wall_s will get no grace period. */
+void record_store_close_at(struct record_store *s, int64_t wall_s);
 
 #endif
