@@ -246,6 +246,7 @@ static enum peers_source find_peers(int purpose)
                                       .host = &(struct host_state){0},
                                       .servers = "10.0.0.1",
                                       .servers_source = SERVERS_CONFIGURED,
+                                      .is_server_chosen = true,
                                       .may_use_remembered_peers = true};
     const struct peers_request question = {.purpose = (enum peers_purpose)purpose};
     struct peer_table peers = {0};

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #define DIRECTORY "peers"
-#define FIRST_LINE "p2pdi peers 2\n"
+#define FIRST_LINE "p2pdi peers 1\n"
 #define NAME_DIGITS 32
 #define PATH_SIZE (STATE_PATH_SIZE + 64)
 #define BYTES_MAX ((size_t)RECENT_PEERS_MAX * 1024)

@@ -60,8 +60,6 @@ saved=$state/peers/$(printf ' 127.0.0.1:1' | digest | cut -c1-32)
 rows=('Hostname\tPeer\tActive\tTTL\tPort\tRegistrations\tLast-Registered\tReachable'
     "127.0.0.1\t41\t1\t7200\t${at#*:}\t1\t2026-01-02T03:04:05Z\tyes")
 printf '%b\n' 'p2pdi peers 1' "${rows[@]}" >"$saved"
-expect 3 ignored read 8601 --rs 127.0.0.1:1 --share empty
-printf '%b\n' 'p2pdi peers 2' ' 127.0.0.1 ' "${rows[@]}" >"$saved"
 expect 0 remembered read 8601 --rs 127.0.0.1:1 --share empty
 has remembered.log 'Line 200 of document 8601'
 expect 0 listed ls --rs "$rs" --share empty
