@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-struct survey {
+struct survey_walk {
     int dir_fd;
     survey_fn *visit;
     void *arg;
@@ -55,7 +55,7 @@ static bool has_added_bom(int dir_fd, struct survey_entry s)
            read_file(dir_fd, 3, &s) == DI_OK && trust_check(s.file_number, &s.sha256) == TRUST_OK;
 }
 
-static void visit_file(struct survey *v, struct survey_entry *s)
+static void visit_file(struct survey_walk *v, struct survey_entry *s)
 {
     if (!v->should_continue)
         return;
@@ -72,7 +72,7 @@ static void on_text(void *arg, uint32_t rfc, const char *name)
 
 static void on_unreadable(void *arg, const char *path, const char *why)
 {
-    struct survey *v = arg;
+    struct survey_walk *v = arg;
     if (v->should_continue)
         v->should_continue =
             v->visit(v->arg, &(struct survey_entry){.path = path, .err = DI_IO, .problem = why});
@@ -80,7 +80,7 @@ static void on_unreadable(void *arg, const char *path, const char *why)
 
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
 {
-    struct survey v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .should_continue = true};
+    struct survey_walk v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .should_continue = true};
     struct companion_file files[COMPANION_COUNT];
     enum di_err err = library_walk_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)

@@ -120,15 +120,15 @@ bool neighbours_exceed_classroom_size(struct neighbours *n)
 }
 
 static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e, int64_t since_us,
-                          int64_t get_us)
+                          int64_t job_start_us)
 {
     const bool is_being_asked = neighbour_is_being_queried(e);
     if (e->last_queried_at_us < since_us && e->last_alive_us < since_us && !is_being_asked)
         s->any_unqueried = true;
-    const bool is_due = !neighbour_has_current_index(e, get_us) && !neighbour_has_failed(e);
+    const bool is_due = !neighbour_has_current_index(e, job_start_us) && !neighbour_has_failed(e);
     if (is_due && is_being_asked)
         s->any_index_pending = true;
-    else if (is_due && get_us != 0)
+    else if (is_due && job_start_us != 0)
         s->any_unqueried = true;
     if (e->has_untried_tunnel)
         s->any_untried_tunnel = true;

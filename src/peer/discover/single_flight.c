@@ -36,7 +36,6 @@ static void begin_request_locked(struct neighbour *e, struct neighbour_request *
     else
         out->connect_timeout_us = timeout_for_urgency(NULL, URGENCY_NONE);
     out->accepts_have_field = e->is_listed && wire_can_send_have(e->row.version);
-    out->previous_sent_at_us = e->last_queried_at_us;
     e->last_queried_at_us = out->sent_at_us = clock_mono_us();
     /*
      * Request a full index if the neighbour's rows in our catalog have expired or soon will, since
@@ -84,18 +83,18 @@ static void end_request_locked(struct neighbours *n, struct neighbour *e, enum d
  * `before` is the neighbour's outcome when the wait began.
  */
 static bool still_needs_request(const struct neighbour *e, enum turn_policy turn,
-                                enum di_err before, int64_t get_us)
+                                enum di_err before, int64_t job_start_us)
 {
     if (turn == TURN_IF_NEW)
         return neighbour_is_new(e);
     if (turn == TURN_IF_MISSED)
-        return neighbour_is_missed(e, get_us) &&
+        return neighbour_is_missed(e, job_start_us) &&
                (e->last_outcome == DI_OK || e->last_outcome == before);
     return turn == TURN_ALWAYS;
 }
 
 static int64_t turn_deadline_us(const struct neighbour *e, enum turn_policy turn,
-                                const struct call_limits *limits, int64_t get_us)
+                                const struct call_limits *limits, int64_t job_start_us)
 {
     if (turn != TURN_IF_MISSED)
         return limits->deadline_us;
@@ -104,7 +103,7 @@ static int64_t turn_deadline_us(const struct neighbour *e, enum turn_policy turn
      * thread's own timeouts limit the wait.
      */
     if (!neighbour_has_responded(e) && !neighbours_is_slow_failure(e->last_outcome) &&
-        !neighbour_is_latecomer(e, get_us))
+        !neighbour_is_latecomer(e, job_start_us))
         return INT64_MAX;
     return limits->first_byte_deadline_us != 0 ? limits->first_byte_deadline_us
                                                : limits->deadline_us;
@@ -112,14 +111,15 @@ static int64_t turn_deadline_us(const struct neighbour *e, enum turn_policy turn
 
 /* Waits until no other thread asks the neighbour. Returns false if the caller should not ask. */
 static bool await_turn_locked(struct neighbours *n, const struct addr *a, enum turn_policy turn,
-                              const struct call_limits *limits, int64_t get_us)
+                              const struct call_limits *limits, int64_t job_start_us)
 {
     const struct neighbour *e = neighbours_find_locked(n, a);
     if (e == NULL || !neighbour_is_being_queried(e))
         return true;
     const enum di_err before = e->last_outcome;
-    int64_t until_us = turn_deadline_us(e, turn, limits, get_us);
-    while (e != NULL && neighbour_is_usable(e) && still_needs_request(e, turn, before, get_us)) {
+    int64_t until_us = turn_deadline_us(e, turn, limits, job_start_us);
+    while (e != NULL && neighbour_is_usable(e) &&
+           still_needs_request(e, turn, before, job_start_us)) {
         if (!neighbour_is_being_queried(e))
             return true;
         /*
@@ -216,11 +216,6 @@ void neighbours_release_request(struct neighbours *n, const struct addr *a, enum
             end_request_locked(n, e, outcome, claim);
             if (outcome == DI_OK)
                 e->responded_at_us = e->last_alive_us;
-        } else if (claim->is_cancelled) {
-            /*
-             * Restore the query time, so that a search that relied on this request sends its own.
-             */
-            e->last_queried_at_us = claim->previous_sent_at_us;
         }
         if (claim->has_merge_failed)
             neighbour_doubt_index(e);

@@ -85,16 +85,6 @@ static bool is_any_silent(const struct missed_peers *m,
     return false;
 }
 
-static bool is_busy(const struct missed_peer *peer)
-{
-    return peer->state.outcome == DI_BUSY;
-}
-
-bool missed_any_busy(const struct missed_peers *m)
-{
-    return is_any_silent(m, is_busy);
-}
-
 static void on_holds(void *arg, const struct wire_peer_row *row, struct slice holds)
 {
     struct missed_peers *m = arg;

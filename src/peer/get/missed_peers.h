@@ -44,8 +44,6 @@ void missed_query_holds(struct get_context *g, const struct get_request *request
                         struct missed_peers *m, struct missed_peers *holds_cache);
 /* Could the peer have a missing file, judging by its library summary (Holds)? */
 bool missed_may_have_more(const struct missed_peer *peer);
-/* Did any of the peers report that it is busy? */
-bool missed_any_busy(const struct missed_peers *m);
 /*
  * Summarises the peers for the exit status and the final messages. With needs_evidence, a peer
  * counts as silent even if no request to it has failed, unless it is new or has answered.

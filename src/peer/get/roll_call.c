@@ -21,7 +21,7 @@
 static bool has_stale_peer_list(const struct get_job *job)
 {
     return !job->request.has_from && !neighbours_list_is_fixed(job->ctx->neighbours) &&
-           !registrar_has_list_since(job->ctx->registrar, job->start_us);
+           !registrar_has_list_since(job->ctx->registrar, job->created_at_us);
 }
 
 /* Refreshes all peer lists, because a silent peer may have come back on another port. */
@@ -68,9 +68,7 @@ struct roll_call {
     struct get_job *job;
     struct rfc_numbers probe_rfcs; /* RFCs to look up individually; if empty, request indexes */
     int pass;
-    int64_t start_us;
     bool retries_timed_out;
-    bool awaits_busy; /* false if the job has already waited in vain for a busy peer */
 };
 
 static void query_peer(const struct roll_call *call, const struct addr *peer,
@@ -80,21 +78,11 @@ static void query_peer(const struct roll_call *call, const struct addr *peer,
     struct query query = purpose_make_query(purpose, clock_mono_us());
 
     query.selector.only_peer = peer;
-    query.job_start_us = call->job->fresh_since_us;
+    query.job_start_us = call->job->start_us;
     query.probe_rfcs = call->probe_rfcs.count > 0 ? &call->probe_rfcs : NULL;
     if (purpose != ASK_LAST)
         query.limits.first_byte_deadline_us += timeout_extra_us(&g->env->client_env.rtt);
     (void)query_many(g->queries, &query);
-}
-
-/* Pauses before a busy peer is queried again. Returns false if the peer has had enough time. */
-static bool await_busy_peer(const struct roll_call *call, const struct addr *peer)
-{
-    struct get_context *g = call->job->ctx;
-
-    return call->awaits_busy && !job_is_cancelled(call->job) &&
-           neighbours_may_respond_soon(g->neighbours, peer, call->start_us, 0) &&
-           stop_sleep(&g->env->stop, clock_mono_us() + CLOCK_US_PER_S) == DI_OK;
 }
 
 /*
@@ -118,22 +106,25 @@ static void call_peer(void *arg, size_t i)
     struct missed_peer *peer = &job->missed.list[i];
     struct missed_neighbour *state = &peer->state, now;
     enum query_purpose purpose = choose_purpose(state, call->pass);
+    const int64_t busy_until_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
 
     if (peer->stage != MISSED_UNASKED)
         return;
     peer->stage = MISSED_SILENT;
-    if (purpose == ASK_LAST_QUICK && !call->retries_timed_out && state->outcome != DI_BUSY)
+    if (purpose == ASK_LAST_QUICK && !call->retries_timed_out)
         return;
     for (;; purpose = ASK_LAST) {
         query_peer(call, &state->addr, purpose);
-        if (!neighbours_is_missed(job->ctx->neighbours, &state->addr, job->fresh_since_us, &now)) {
+        if (!neighbours_is_missed(job->ctx->neighbours, &state->addr, job->start_us, &now)) {
             peer->stage = MISSED_ANSWERED;
             return;
         }
         /* An earlier error is more informative than the end of a short timeout. */
         if (purpose == ASK_LAST || state->outcome == DI_OK)
             state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
-        if (state->is_new || state->outcome != DI_BUSY || !await_busy_peer(call, &state->addr))
+        /* A holder that has restarted may still be reading its library. */
+        if (state->is_new || state->outcome != DI_BUSY || clock_mono_us() >= busy_until_us ||
+            stop_sleep(&job->ctx->env->stop, clock_mono_us() + CLOCK_US_PER_S) != DI_OK)
             break;
     }
     state->is_silent = !state->is_new;
@@ -151,7 +142,7 @@ static enum di_err update_missed(struct get_job *job, bool *has_unasked)
 
     job->missed = (struct missed_peers){0};
     const enum di_err err =
-        missed_peers_collect(job->ctx, &job->request, job->fresh_since_us, &job->missed);
+        missed_peers_collect(job->ctx, &job->request, job->start_us, &job->missed);
 
     *has_unasked = false;
     for (size_t i = 0; i < job->missed.count; i++) {
@@ -175,13 +166,11 @@ static enum di_err update_missed(struct get_job *job, bool *has_unasked)
  * Fetches the peer lists, and queries the missed peers. Repeats until the lists have no peer left
  * to query, because a silent peer may have just left or moved. May return DI_NOMEM.
  */
-static enum di_err call_peers(struct get_job *job, bool awaits_busy)
+static enum di_err call_peers(struct get_job *job)
 {
     struct get_context *g = job->ctx;
-    struct roll_call call = {.job = job,
-                             .start_us = clock_mono_us(),
-                             .retries_timed_out = clock_mono_us() >= job->last_query_us + RECENT_US,
-                             .awaits_busy = awaits_busy};
+    struct roll_call call = {
+        .job = job, .retries_timed_out = clock_mono_us() >= job->last_query_us + RECENT_US};
     bool fetches = !job->request.has_from, has_unasked = false;
     enum di_err err = DI_OK;
 
@@ -194,7 +183,7 @@ static enum di_err call_peers(struct get_job *job, bool awaits_busy)
         err = update_missed(job, &has_unasked);
         if (err != DI_OK || !has_unasked)
             break;
-        seeker_restart_polls(g->seeker);
+        seeker_restart_polls(g->seeker); /* an open long poll would block our request */
         fanout_run(&(struct fanout){.count = job->missed.count, .query = call_peer, .arg = &call});
         downloads_trim_idle_conns(g->downloads);
         missed_query_holds(g, &job->request, &job->missed, &job->holds_cache);
@@ -211,7 +200,7 @@ static enum di_err call_peers(struct get_job *job, bool awaits_busy)
 enum di_err job_record_missed(struct get_job *job)
 {
     record_unreached_servers(job, DI_OK);
-    return missed_peers_collect(job->ctx, &job->request, job->fresh_since_us, &job->missed);
+    return missed_peers_collect(job->ctx, &job->request, job->start_us, &job->missed);
 }
 
 /* Could a new peer list, or another request to a peer, change the job's result? */
@@ -247,11 +236,10 @@ enum di_err job_call_roll(struct get_job *job)
 
     for (int idle_rounds = 0; err == DI_OK && job_needs_search(job) && idle_rounds < PASSES_MAX;) {
         const size_t planned = job->wait.rfcs.count;
-        const bool has_awaited_busy = missed_any_busy(&job->missed);
 
         err = job_record_missed(job);
         if (err == DI_OK && needs_roll_call(job))
-            err = call_peers(job, !has_awaited_busy);
+            err = call_peers(job);
         const int64_t called_us = clock_mono_us();
 
         if (err == DI_OK)

@@ -107,7 +107,7 @@ static void fetch_newest_signed_list(const struct get_job *job)
     job_await_signed_list(job);
 }
 
-/* ---- the join phase -------------------------------------------------------------------------- */
+/* ---- the phase ------------------------------------------------------------------------------- */
 
 enum di_err job_await_peers(const struct get_job *job)
 {
@@ -129,7 +129,7 @@ enum di_err job_await_peers(const struct get_job *job)
     return DI_CANCELLED;
 }
 
-enum di_err job_join(struct get_job *job)
+enum di_err job_find_peers(struct get_job *job)
 {
     struct get_context *g = job->ctx;
     const bool knows_holder = job->request.has_from;
