@@ -67,8 +67,9 @@ const struct manual_section manual_sections[] = {
      "or an `https://` site with the same layout as the RFC Editor's. A site's redirects are "
      "followed. To use a different SSH port, set it in `RSYNC_RSH` or `~/.ssh/config`.\n"
      "If any files are still missing at the end, `update` lists them and exits with status 1. "
-     "A file that would be overwritten is moved to `.p2pdi/replaced` in the library. It is safe to "
-     "run a peer during an update.",
+     "Unless the source is the RFC Editor, an RFC that differs is kept if it has no flaw; give its "
+     "number to replace it. A file that is replaced is moved to `.p2pdi/replaced` in the library. "
+     "It is safe to run a peer during an update.",
      MANUAL_NO_LIST},
     {"SHARING WITH A TEAM",
      "A registration server tracks which peers are active. Each peer serves its library, and "
@@ -88,11 +89,11 @@ const struct manual_section manual_sections[] = {
      "who may view the pages.",
      MANUAL_NO_LIST},
     {"SHARED FILES",
-     "A peer shares only RFC files, such as `rfc8609.txt` or `RFC 8609.pdf`, from the library "
-     "directory and its subdirectories. A file with a name like `8609.txt` is shared only if the "
-     "number is confirmed by the document's header or by your `rfc-index.txt`. `p2pdi library` "
-     "lists the other files and explains why each one is not shared. See LIBRARY.md for the full "
-     "rules.\n"
+     "A peer shares the files in the library directory and its subdirectories that are named 'rfc' "
+     "directly followed by a number, such as `rfc8609.txt` or `RFC8609.pdf`. A text with a name "
+     "like `RFC-8609.txt` or `8609.txt` is shared only if its first page confirms the number. A "
+     "text whose header has another RFC's number is not shared. `p2pdi library` lists the other "
+     "files and explains why each one is not shared. See LIBRARY.md for the full rules.\n"
      "Both `mirror` and `get all` also download the newest `rfc-index.txt` and `errata.json`. "
      "Without `--trust`, any peer can forge these two files and show you false titles and errata.",
      MANUAL_NO_LIST},
@@ -109,7 +110,8 @@ const struct manual_section manual_sections[] = {
      "Both `get` and `mirror` replace a local copy that is truncated or has CRLF line endings. If "
      "the copy differs in any other way, they only report it. `p2pdi verify` rereads all files and "
      "lists those that are damaged, missing or different from other peers' copies. With "
-     "`--repair`, it replaces mismatched files with the edition that other peers have. Replaced "
+     "`--repair`, it replaces damaged files with other peers' copies. A copy that merely differs "
+     "is replaced only if you give its number, as in `p2pdi verify --repair 791`. Replaced "
      "files are kept in `.p2pdi/replaced`.",
      MANUAL_NO_LIST},
     {"NETWORK KEYS",

@@ -35,9 +35,10 @@ folder=$at
 expect 5 tie verify "${own[@]}"
 has tie.log "RFC 8003 here differs from what others have, but the vote is tied at one copy each" \
     'RFC 8004 here differs'
-has tie.err 'p2pdi update NUMBER' 'p2pdi verify --repair NUMBER'
+has tie.err 'p2pdi update NUMBER'
+has_not tie.err --repair
 expect 5 repair verify --repair --json "${own[@]}"
-has repair.log '"tie":true'
+has repair.log '"tie":true' 'p2pdi verify --repair NUMBER'
 has mine/rfc8004.txt 'Mine 30 '
 # Numbers limit the check, and name the copies to replace.
 expect 0 limited verify 8001-8002 "${own[@]}"
@@ -69,4 +70,4 @@ is_right 8001 8002
 sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 freeze "${pid[whole]}"
 with_factor 1 expect 5 silent verify "${own[@]}"
-has silent.err "cannot compare with peer $at" 'p2pdi verify --repair NUMBER'
+has silent.err "cannot compare with peer $at" 'p2pdi update NUMBER'
