@@ -71,20 +71,6 @@ struct roll_call {
     bool retries_timed_out;
 };
 
-static void query_peer(const struct roll_call *call, const struct addr *peer,
-                       enum query_purpose purpose)
-{
-    struct get_context *g = call->job->ctx;
-    struct query query = purpose_make_query(purpose, clock_mono_us());
-
-    query.selector.only_peer = peer;
-    query.job_start_us = call->job->start_us;
-    query.probe_rfcs = call->probe_rfcs.count > 0 ? &call->probe_rfcs : NULL;
-    if (purpose != ASK_LAST)
-        query.limits.first_byte_deadline_us += timeout_extra_us(&g->env->client_env.rtt);
-    (void)query_many(g->queries, &query);
-}
-
 /*
  * A latecomer gets a short timeout. If it has restarted, it gets the full timeout in a later pass,
  * unless its server has reported by then that it holds nothing new.
@@ -93,43 +79,42 @@ static enum query_purpose choose_purpose(const struct missed_neighbour *peer, in
 {
     if (peer->is_new || (peer->is_latecomer && pass == 0))
         return ASK_LATECOMER;
-    if (neighbours_is_slow_failure(peer->outcome) && !peer->is_latecomer)
-        return ASK_LAST_QUICK;
-    return ASK_LAST;
+    /* A holder that is reading its library responds as soon as it has finished. */
+    if (peer->is_latecomer || peer->outcome == DI_BUSY)
+        return ASK_LAST;
+    return neighbours_is_slow_failure(peer->outcome) ? ASK_LAST_QUICK : ASK_LAST;
 }
 
 /* Queries peer i of job->missed, and records the result there. */
 static void call_peer(void *arg, size_t i)
 {
     const struct roll_call *call = arg;
-    const struct get_job *job = call->job;
-    struct missed_peer *peer = &job->missed.list[i];
+    struct get_context *g = call->job->ctx;
+    struct missed_peer *peer = &call->job->missed.list[i];
     struct missed_neighbour *state = &peer->state, now;
-    enum query_purpose purpose = choose_purpose(state, call->pass);
-    const int64_t busy_until_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
+    const enum query_purpose purpose = choose_purpose(state, call->pass);
+    struct query query = purpose_make_query(purpose, clock_mono_us());
 
     if (peer->stage != MISSED_UNASKED)
         return;
-    peer->stage = MISSED_SILENT;
+    if (purpose != ASK_LATECOMER || state->is_new)
+        peer->stage = MISSED_SILENT;
     if (purpose == ASK_LAST_QUICK && !call->retries_timed_out)
         return;
-    for (;; purpose = ASK_LAST) {
-        query_peer(call, &state->addr, purpose);
-        if (!neighbours_is_missed(job->ctx->neighbours, &state->addr, job->start_us, &now)) {
-            peer->stage = MISSED_ANSWERED;
-            return;
-        }
-        /* An earlier error is more informative than the end of a short timeout. */
-        if (purpose == ASK_LAST || state->outcome == DI_OK)
-            state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
-        /* A holder that has restarted may still be reading its library. */
-        if (state->is_new || state->outcome != DI_BUSY || clock_mono_us() >= busy_until_us ||
-            stop_sleep(&job->ctx->env->stop, clock_mono_us() + CLOCK_US_PER_S) != DI_OK)
-            break;
+    query.selector.only_peer = &state->addr;
+    query.job_start_us = call->job->start_us;
+    query.probe_rfcs = call->probe_rfcs.count > 0 ? &call->probe_rfcs : NULL;
+    if (purpose != ASK_LAST)
+        query.limits.first_byte_deadline_us += timeout_extra_us(&g->env->client_env.rtt);
+    (void)query_many(g->queries, &query);
+    if (!neighbours_is_missed(g->neighbours, &state->addr, query.job_start_us, &now)) {
+        peer->stage = MISSED_ANSWERED;
+        return;
     }
     state->is_silent = !state->is_new;
-    if (purpose == ASK_LATECOMER && !state->is_new)
-        peer->stage = MISSED_UNASKED;
+    /* An earlier error is more informative than the end of a short timeout. */
+    if (purpose == ASK_LAST || state->outcome == DI_OK)
+        state->outcome = now.outcome != DI_OK ? now.outcome : DI_TIMEOUT;
 }
 
 /*
