@@ -239,11 +239,21 @@ static enum di_err search_changes(struct lookup *c, const struct search_request 
     return err == DI_NOT_FOUND || err == DI_BUSY ? DI_OK : err;
 }
 
+static void prepend_remark(struct search_results *r, const char *remark)
+{
+    char both[QUERY_REMARK_SIZE + sizeof r->remark + 2];
+    const bool has_both = remark[0] != '\0' && r->remark[0] != '\0';
+    (void)snprintf(both, sizeof both, "%s%s%s", remark, has_both ? "; " : "", r->remark);
+    (void)text_sanitise(r->remark, sizeof r->remark, slice_of(both));
+}
+
 enum di_err lookup_search(struct lookup *c, const struct search_request *request,
                           struct search_results *out, struct lookup_gaps *gaps)
 {
     struct search_request named = *request;
     uint32_t old = 0, later = 0;
+    char remark[QUERY_REMARK_SIZE];
+    const bool has_dropped_words = query_drop_exclusions(&named.query, remark);
     *out = (struct search_results){0};
     *gaps = (struct lookup_gaps){0};
     lookup_begin_gaps(c, gaps);
@@ -255,6 +265,8 @@ enum di_err lookup_search(struct lookup *c, const struct search_request *request
         err = search_all(c, &named, out);
     if (err == DI_OK)
         explain_absence(c, out);
+    out->is_corrected |= has_dropped_words;
+    prepend_remark(out, remark);
     return lookup_end_gaps(c, gaps, err);
 }
 

@@ -16,7 +16,8 @@ struct page_request {
     struct number_set rfcs; /* the "rfcs" parameter; owned by this struct */
     bool is_from_peer;      /* the client is a peer, which queries other peers itself */
     bool accepts_spelling_proposals;
-    uint32_t within_rfc; /* search only in this RFC; 0: in all */
+    uint32_t within_rfc;    /* search only in this RFC; 0: in all */
+    bool must_list_results; /* even if the query names only an RFC */
     char section[RFC_ANCHOR_SIZE];
     char highlight_text[PAGE_HIT_SIZE]; /* start of the sentence to highlight; "": none */
     struct rfc_location

@@ -22,6 +22,7 @@ struct read_page_state {
     const struct render_context *source;
     struct lookup_rfc *doc;
     struct article_extras extras;
+    const char *missing_section; /* the requested section, if the text does not have it */
 };
 
 static bool is_obsolete(const struct read_page_state *r)
@@ -219,6 +220,11 @@ static void put_metadata(struct buf *out, const struct read_page_state *r)
                     "aria-label=\"Search in this RFC\" placeholder=\"Keywords or a question\">"
                     "<button>Search in this RFC</button></form>\n",
                     r->doc->info.card.rfc);
+    if (r->doc->rfc < RFC_BARE_MIN) /* the search box leads here for a status code or a port */
+        html_printf(out,
+                    "<p class=\"faint on-screen\"><a href=\"../search?q=%u&amp;jump=0\">"
+                    "Search all RFCs for the number %u</a></p>\n",
+                    r->doc->rfc, r->doc->rfc);
     html_printf(out, "</header>\n");
 }
 
@@ -254,6 +260,9 @@ static enum di_err put_page(struct buf *out, const struct read_page_state *r)
     html_printf(out, "<main id=\"main\" class=\"reader\"><article>\n");
     put_status_bar(out, r);
     put_title(out, r);
+    if (r->missing_section != NULL)
+        html_printf(out, "<p class=\"notice\">#%s does not match any section of this RFC.</p>\n",
+                    r->missing_section);
     put_successors(out, r);
     put_metadata(out, r);
     if (r->doc->text != NULL)
@@ -284,15 +293,17 @@ static enum di_err load_notes(struct read_page_state *r, bool should_compare)
     return err;
 }
 
-/* Finds the sentence to highlight. If it is missing, returns an empty hit at the section's top. */
-static struct rfc_phrase find_hit(const struct page_request *v, const struct rfc_text *t)
+/*
+ * Finds the sentence to highlight. If it is missing, sets an empty hit at the section's top. Returns
+ * whether the section exists.
+ */
+static bool find_hit(const struct page_request *v, const struct rfc_text *t, struct rfc_phrase *hit)
 {
     struct rfc_section s = {.end = t->count};
-    struct rfc_phrase hit;
-    (void)rfc_anchor_find_lines(t, v->section, &s);
-    if (rfc_phrase_find_hit(t, s.line, s.end, slice_of(v->highlight_text), &hit))
-        return hit;
-    return (struct rfc_phrase){.line = s.line, .last_line = s.line};
+    const bool has_section = rfc_anchor_find_lines(t, v->section, &s);
+    if (!rfc_phrase_find_hit(t, s.line, s.end, slice_of(v->highlight_text), hit))
+        *hit = (struct rfc_phrase){.line = s.line, .last_line = s.line};
+    return has_section;
 }
 
 static enum di_err write_page(const struct page_request *v, const struct render_context *source,
@@ -300,9 +311,12 @@ static enum di_err write_page(const struct page_request *v, const struct render_
 {
     struct read_page_state r = {.source = source, .doc = source->doc};
     struct rfc_phrase hit;
-    if (v->highlight_text[0] != '\0' && r.doc->text != NULL) {
-        hit = find_hit(v, r.doc->text);
-        r.extras.hit = &hit;
+    const bool has_words = v->highlight_text[0] != '\0';
+    if ((has_words || v->section[0] != '\0') && r.doc->text != NULL) {
+        if (find_hit(v, r.doc->text, &hit) || has_words)
+            r.extras.hit = &hit;
+        else
+            r.missing_section = v->section;
     }
     enum di_err err = lookup_open(source->lookup, LOOKUP_INFO, r.doc);
     if (err == DI_OK && r.doc->text != NULL)

@@ -9,6 +9,7 @@
 
 #include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/html/site.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -218,6 +219,12 @@ static const char *parse_list_parameter(struct slice name, struct slice value,
                : "'status' must be an RFC status, such as Internet+Standard";
 }
 
+static bool is_no(struct slice value)
+{
+    return slice_equal(value, SLICE("0")) || slice_equal_nocase(value, SLICE("no")) ||
+           slice_equal_nocase(value, SLICE("false")) || slice_equal_nocase(value, SLICE("off"));
+}
+
 /* Returns an error message, or NULL on success. Unknown parameters are ignored. */
 static const char *parse_parameter(struct slice name, struct slice value, struct page_request *v)
 {
@@ -225,7 +232,9 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
     if (slice_equal(name, SLICE("q")) && query_parse(value, &v->search.query) != DI_OK)
         return "'q' must not be longer than 256 bytes";
     if (slice_equal(name, SLICE("current")))
-        v->search.only_current = !slice_equal(value, SLICE("0"));
+        v->search.only_current = !is_no(value);
+    if (slice_equal(name, SLICE("jump")))
+        v->must_list_results = is_no(value);
     if (slice_equal(name, SLICE("rfcs")) &&
         (v->rfcs.count > 0 || !number_set_parse(&v->rfcs, value) ||
          v->rfcs.count > SEARCH_LIMIT_MAX))
@@ -252,28 +261,36 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
     return NULL;
 }
 
-/* Redirects a search that names only an RFC or a section to that RFC's page. */
+/*
+ * Redirects a search that names only an RFC or a section to that RFC's page. A server never sees
+ * the fragment, so the page also gets the anchor as a parameter, and reports if it is missing.
+ */
 static void redirect_to_location(const struct search_query *q, struct wire_fault *fault)
 {
     char number[RFC_SECTION_SIZE];
-    struct buf fragment;
-    buf_init(&fragment, sizeof fault->text - sizeof "read/99999999");
+    struct buf rest;
+    buf_init(&rest, sizeof fault->text - sizeof "read/99999999");
     if (rfc_anchor_parse_number(q->anchor, number)) {
-        markup_fragment(&fragment, number);
+        buf_printf(&rest, "?section=%s", number);
+        markup_fragment(&rest, number);
+    } else if (scan_word(q->anchor, "name-|erratum-|line-") > 0) {
+        buf_append_char(&rest, '#');
+        html_url_component(&rest, slice_of(q->anchor));
     } else if (q->anchor[0] != '\0') {
-        buf_append_char(&fragment, '#');
-        html_url_component(&fragment, slice_of(q->anchor));
+        buf_append_str(&rest, "?section=");
+        html_url_component(&rest, slice_of(q->anchor));
+        buf_append_str(&rest, "#hit");
     }
-    wire_fault_set(fault, 302, "read/%u%.*s", q->rfcs[0], (int)fragment.len, buf_bytes(&fragment));
-    buf_fini(&fragment);
+    wire_fault_set(fault, 302, "read/%u%.*s", q->rfcs[0], (int)rest.len, buf_bytes(&rest));
+    buf_fini(&rest);
 }
 
-/* Limits a search to one RFC by putting "RFC n" before the words, as a user would. */
+/* Parses the query again, since the parameter "in" may come after "q". */
 static bool restrict_search_to_rfc(uint32_t rfc, struct search_query *q)
 {
-    char typed[2 * QUERY_BYTES_MAX];
-    (void)snprintf(typed, sizeof typed, "RFC %u %s", rfc, q->typed_text);
-    return query_parse(slice_of(typed), q) == DI_OK;
+    char typed[sizeof q->typed_text];
+    memcpy(typed, q->typed_text, sizeof typed);
+    return query_parse_within(slice_of(typed), rfc, q) == DI_OK;
 }
 
 bool route_find(struct slice path, struct slice query, struct page_request *v,
@@ -307,7 +324,7 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
     else if (v->route->write == write_search_or_series_page && q->typed_text[0] == '\0')
         wire_fault_set(fault, 302, "./");
     else if (v->route->write == write_search_or_series_page && query_is_location(q) &&
-             q->rfc_count == 1)
+             q->rfc_count == 1 && !v->must_list_results)
         redirect_to_location(q, fault);
     else if (q->typed_text[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");

@@ -98,6 +98,10 @@ static void put_search_link(struct buf *out, const struct search_request *r, con
 {
     html_printf(out, "<a href=\"search?q=");
     html_url_component(out, slice_of(r->query.typed_text));
+    if (r->query.restricted_rfc != 0)
+        html_printf(out, "&amp;in=%u", r->query.restricted_rfc);
+    else if (r->query.rfc_count > 0)
+        html_printf(out, "&amp;jump=0");
     html_printf(out, "&amp;limit=%zu&amp;current=%d\">%s</a>\n", r->limit, r->only_current, text);
 }
 
@@ -127,15 +131,26 @@ enum di_err search_page(const struct page_request *v, const struct render_contex
     char title[QUERY_BYTES_MAX + 32];
     enum di_err err = lookup_search(source->lookup, &v->search, &results, &gaps);
     (void)snprintf(title, sizeof title, "%s - RFC search", q->typed_text);
-    const struct site_page page = {
-        .title = title, .root_path = "./", .query = q->typed_text, .is_front_page = true};
+    const struct site_page page = {.title = title,
+                                   .root_path = "./",
+                                   .query = q->typed_text,
+                                   .within_rfc = q->restricted_rfc,
+                                   .is_front_page = true};
     site_begin(out, &page);
-    html_printf(out, "<main id=\"main\"><h1>Results</h1>\n");
+    if (q->restricted_rfc != 0)
+        html_printf(out, "<main id=\"main\"><h1>Results in RFC %u</h1>\n", q->restricted_rfc);
+    else
+        html_printf(out, "<main id=\"main\"><h1>Results</h1>\n");
     site_write_search_box(out, &page);
     html_printf(out, "<p class=\"about\">");
-    other.only_current = !other.only_current;
-    put_search_link(out, &other,
-                    other.only_current ? "Exclude obsolete RFCs" : "Include obsolete RFCs");
+    if (q->restricted_rfc != 0) {
+        other.query.restricted_rfc = 0;
+        put_search_link(out, &other, "Search all RFCs");
+    } else {
+        other.only_current = !other.only_current;
+        put_search_link(out, &other,
+                        other.only_current ? "Exclude obsolete RFCs" : "Include obsolete RFCs");
+    }
     html_printf(out, "</p>\n");
     put_caveats(out, &gaps, &results);
     html_printf(out, "<ol class=\"hits\">\n");

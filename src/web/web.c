@@ -95,7 +95,7 @@ static int64_t *find_allowance_locked(struct web *w, const struct addr *remote, 
 
 static bool is_cacheable(const struct page_request *v)
 {
-    return v->route->write == read_page && v->highlight_text[0] == '\0';
+    return v->route->write == read_page && v->highlight_text[0] == '\0' && v->section[0] == '\0';
 }
 
 static void free_job(struct page_job *job)

@@ -104,8 +104,9 @@ async function visit(browser, root, width, colorScheme) {
         await marksInContents(page, '1. Introduction');
 
     await search(page, 'mesages', 'Search in this RFC');
-    await arrives(page, 'search?in=20&q=mesages', 'Results');
-    assert(await page.getByText('Searched for: RFC 20 messages').isVisible(), 'a correction is told');
+    await arrives(page, 'search?in=20&q=mesages', 'Results in RFC 20');
+    assert(await page.getByText('Searched for: messages').isVisible(), 'a correction is told');
+    await page.getByRole('link', { name: 'Search all RFCs' }).click();
     await search(page, '10');
     await arrives(page, 'read/10', 'Pigeon Post');
     assert(await page.getByText('one letter').isVisible(), 'a verified erratum is shown');

@@ -39,9 +39,11 @@ void site_write_search_box(struct buf *out, const struct site_page *page)
     html_printf(out,
                 "<form class=\"search\" role=\"search\" action=\"%s%s\">"
                 "<input type=\"search\" name=\"q\" value=\"%s\" maxlength=\"200\" required "
-                "aria-label=\"Search the RFCs\" placeholder=\"%s\">"
-                "<button>Search</button></form>\n",
+                "aria-label=\"Search the RFCs\" placeholder=\"%s\">",
                 page->root_path, action, words, placeholder);
+    if (page->within_rfc != 0)
+        html_printf(out, "<input type=\"hidden\" name=\"in\" value=\"%u\">", page->within_rfc);
+    html_printf(out, "<button>Search</button></form>\n");
 }
 
 void site_begin(struct buf *out, const struct site_page *page)

@@ -27,7 +27,8 @@ static const char *const spaces[] = {
     " |\t|\r",
     "\xc2\xa0|\xe2\x80\x87|\xe2\x80\x89|\xe2\x80\xaf|\xe2\x81\xa0",               /* Unicode */
     "&nbsp;|&thinsp;|&#160;|&#xa0;|&#x00a0;|&#8239;|&#x202f;|</abbr>|</acronym>", /* HTML, XML */
-    "\\ |\\~|\\&|" ROFF_FONTS,                                                    /* roff */
+    ROFF_FONTS,                                                                   /* roff */
+    "\\ |\\~|\\&",                                                                /* roff */
     "~|\\,|\\;",                                                                  /* TeX */
     "{nbsp}|{sp}",                                                                /* AsciiDoc */
     "@tie{}|@ ",                                                                  /* Texinfo */

@@ -51,6 +51,8 @@ MEMBERS = {
     "/info/5.json?own=1": {"not_issued": None, "no_text": True},
     "/search.json?q=pigeon&own=1": {"query": "pigeon", "corrected": None, "all_words": True, "indexing": False},
     "/search.json?q=pigeom&own=1": {"query": "pigeom", "corrected": "pigeon"},
+    "/search.json?q=pigeon+-zebra&own=1": {
+        "corrected": "pigeon", "remark": "cannot exclude words; left out '-zebra' (use quotes to search for it)"},
     "/search.json?q=pigeon+zebra&own=1": {"all_words": False},
     "/scores.json?q=pigeon": {"all_words": True, "terms": [{"weight": 1000, "texts": 3, "meant": ""}]},
     "/scores.json?q=pigeom&propose=1": {"terms": [{"weight": 1000, "texts": 3, "meant": "pigeon"}], "scores": []},

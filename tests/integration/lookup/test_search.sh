@@ -117,7 +117,8 @@ has page '"gaps":[' '"rfc":60' 'A swift sleeps in flight.'
 # Places lead to the page, a series to its RFCs, and a page has a search of its own.
 printf '%s\n' 'RFC INDEX' '(CREATED ON: 08/21/2026.)' '' \
     '0030 Lofts. A. Bird. June 2001. (Format: TXT) (Also STD97) (Status: INTERNET STANDARD)' '' >a.rfcs/rfc-index.txt
-for asked in 'search?q=10%232 read/10#section-2' 'search?q=rfc+10+appendix+a read/10#appendix-A' \
+for asked in 'search?q=10%232 read/10?section=2#section-2' 'search?q=10%23details read/10?section=details#hit' \
+    'search?q=rfc+10+appendix+a read/10?section=A#appendix-A' \
     'search?q=example.org/rfc/rfc10.html%23name-details read/10#name-details' 'info/std97 search?q=std+97'; do
     [[ $(get -w '%{redirect_url}' "http://$a/${asked% *}") == "http://$a/${asked#* }" ]] || fail "$asked: no such redirect"
 done
