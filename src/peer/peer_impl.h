@@ -17,6 +17,7 @@
  *                     a downloaded companion is checked and written.
  *     notify_lock     of neighbours precedes the locks of registrar, neighbours and downloads.
  *     registrar       precedes the locks of rs_client, the listener and the route table.
+ *                     Held while the route to a server is looked up.
  *     neighbours      precedes the lock of the route table.
  *     client_env      is last. Held during the event callback, which must not call the peer.
  */

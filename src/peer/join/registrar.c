@@ -2,7 +2,7 @@
  * Sends the user's requests to register, renew or leave to all servers, and waits for the first
  * success. Runs on the caller's thread. membership.c does the work, on one thread per server.
  *
- * Callers communicate with a server's thread through struct membership. A caller raises `target`
+ * Callers communicate with a server's thread through struct membership. A caller reports its target
  * and increments posted_request_count. The thread handles all pending requests at once, and then
  * sets finished_request_count. A request is complete once that count reaches its sequence number.
  */
@@ -21,8 +21,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The approximate delay before a KEEP-ALIVE, after a server has failed to respond. */
-#define RECHECK_US CLOCK_US_PER_S
 /* The delay before a library change is sent to the servers, so that changes are batched. */
 #define ANNOUNCE_DELAY_US (2 * CLOCK_US_PER_S)
 
@@ -46,21 +44,14 @@ static void add_identity(void *arg, size_t server, struct wire_request *request)
     lock_release(&r->lock);
 }
 
-/*
- * Called when the server has not responded to a request. Schedules an early KEEP-ALIVE to check
- * whether the server is back.
- */
 static void on_no_response(void *arg, size_t server)
 {
     struct registrar *r = arg;
     struct membership *m = &r->memberships[server];
 
     lock_acquire(&r->lock);
-    int64_t soon_us = clock_mono_us() + registrar_jitter_locked(r, RECHECK_US);
-    if (r->should_register && soon_us < m->renewal_due_us) {
-        m->renewal_due_us = soon_us;
-        membership_wake_locked(m);
-    }
+    lease_on_silence(&m->lease, clock_mono_us());
+    membership_wake_locked(m);
     lock_release(&r->lock);
 }
 
@@ -72,8 +63,8 @@ void registrar_on_library_changed(struct registrar *r)
     for (size_t i = 0; i < r->server_count; i++) {
         struct membership *m = &r->memberships[i];
 
-        if (rs_request_should_send_holds(m) && m->update_due_us == INT64_MAX) {
-            m->update_due_us = clock_mono_us() + ANNOUNCE_DELAY_US;
+        if (rs_request_should_send_holds(m) && m->lease.update_at_us == INT64_MAX) {
+            lease_on_update(&m->lease, clock_mono_us() + ANNOUNCE_DELAY_US);
             membership_wake_locked(m);
         }
     }
@@ -120,15 +111,13 @@ enum di_err registrar_new(struct peer_env *env, struct rs_client *rs,
                                                  .arg = r});
     lock_init(&r->lock);
     cond_init(&r->changed);
-    prng_seed(&r->prng, env->cfg.seed);
     snprintf(r->run_id, sizeof(r->run_id), "%" PRIu64, random_cookie());
     env->tunnel_tag = wire_tunnel_tag(slice_of(r->run_id));
     for (size_t i = 0; i < count && err == DI_OK; i++) {
         struct membership *m = &r->memberships[i];
         m->registrar = r;
         m->server_index = i;
-        m->tether_due_us = INT64_MAX;
-        m->update_due_us = INT64_MAX;
+        lease_init(&m->lease, env->cfg.seed + i);
         if (!env->cfg.is_download_only)
             load_cookie(m);
         err = net_waker_new(&m->waker);
@@ -164,9 +153,16 @@ void registrar_free(struct registrar *r)
 
 /* ---- user requests --------------------------------------------------------------------------- */
 
-static void set_should_register_locked(struct registrar *r, bool is_wanted)
+/* Does the user want this peer to be registered? The choice is the same for all servers. */
+static bool is_wanted_locked(const struct registrar *r)
 {
-    r->should_register = is_wanted;
+    return r->memberships[0].lease.is_wanted;
+}
+
+static void set_wanted_locked(struct registrar *r, bool is_wanted)
+{
+    for (size_t i = 0; i < r->server_count; i++)
+        lease_on_user_choice(&r->memberships[i].lease, is_wanted);
     if (r->env->server != NULL)
         server_allow_tunnels(r->env->server, is_wanted && r->allows_tunnels);
 }
@@ -180,27 +176,26 @@ const char *registrar_allow_tunnels(struct registrar *r, bool allows)
                                                  : "the server was not specified with --rs";
     lock_acquire(&r->lock);
     for (size_t i = 0; i < r->server_count && r->allows_tunnels != allows; i++) {
-        r->memberships[i].update_due_us = r->should_register ? 0 : INT64_MAX;
+        lease_on_update(&r->memberships[i].lease, 0);
         membership_wake_locked(&r->memberships[i]);
     }
     r->allows_tunnels = allows;
-    set_should_register_locked(r, r->should_register);
+    set_wanted_locked(r, is_wanted_locked(r));
     lock_release(&r->lock);
     return NULL;
 }
 
 /* Passes a request to one server's thread, which merges it with those that are pending. */
-static void post_request_locked(struct membership *m, enum registration_target target,
-                                int64_t deadline_us)
+static void post_request_locked(struct membership *m, enum lease_target target, int64_t deadline_us)
 {
     lock_assert_held(&m->registrar->lock);
     /* REGISTER gets more time, since the server may take a second to probe this peer's port. */
-    bool registers = m->registrar->should_register && target != TARGET_RENEWED;
+    bool registers = m->lease.is_wanted && target != TARGET_RENEWED;
     if (m->finished_request_count == m->posted_request_count)
         m->expected_done_at_us =
             clock_mono_us() + (registers ? timeout_scaled(WAIT_OTHER_SERVERS) : 0);
     m->posted_request_count++;
-    m->target = (enum registration_target)DI_MAX(m->target, target);
+    lease_on_caller(&m->lease, target);
     m->deadline_us = DI_MAX(m->deadline_us, deadline_us);
     membership_wake_locked(m);
 }
@@ -209,7 +204,7 @@ static void post_request_locked(struct membership *m, enum registration_target t
  * Passes a request to each server's thread. The caller that waits for the results reports
  * failures.
  */
-static void post_request_to_all_locked(struct registrar *r, enum registration_target target,
+static void post_request_to_all_locked(struct registrar *r, enum lease_target target,
                                        int64_t deadline_us)
 {
     for (size_t i = 0; i < r->server_count; i++) {
@@ -329,14 +324,13 @@ static void emit_deferred_events(struct registrar *r)
 }
 
 /* Sends the user's request to all servers. `what` is the message if only some of them fail. */
-static enum di_err request_and_wait(struct registrar *r, bool is_wanted,
-                                    enum registration_target target, int64_t timeout_us,
-                                    const char *what)
+static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum lease_target target,
+                                    int64_t timeout_us, const char *what)
 {
     int64_t deadline_us = clock_mono_us() + timeout_us;
 
     lock_acquire(&r->lock);
-    set_should_register_locked(r, is_wanted);
+    set_wanted_locked(r, is_wanted);
     for (size_t i = 0; i < r->server_count; i++)
         r->memberships[i].waiting_caller_count++;
     post_request_to_all_locked(r, target, deadline_us);
@@ -358,7 +352,7 @@ enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 void registrar_begin_registration(struct registrar *r)
 {
     lock_acquire(&r->lock);
-    set_should_register_locked(r, true);
+    set_wanted_locked(r, true);
     post_request_to_all_locked(r, TARGET_LISTED, 0);
     lock_release(&r->lock);
 }
@@ -380,7 +374,7 @@ enum di_err registrar_keepalive(struct registrar *r, int64_t timeout_us)
     static const char what[] = "cannot renew the registration";
 
     lock_acquire(&r->lock);
-    bool is_wanted = r->should_register;
+    bool is_wanted = is_wanted_locked(r);
     lock_release(&r->lock);
     enum di_err err = DI_NOT_FOUND;
     if (is_wanted)
@@ -395,15 +389,15 @@ struct registration registrar_status_at(struct registrar *r, size_t server)
     const struct membership *m = &r->memberships[server];
 
     lock_acquire(&r->lock);
-    int64_t elapsed_s = (clock_mono_us() - m->renewed_at_us) / CLOCK_US_PER_S;
+    int64_t elapsed_s = (clock_mono_us() - m->lease.renewed_at_us) / CLOCK_US_PER_S;
     struct registration status = {
-        .is_registered = m->is_registered,
+        .is_registered = m->lease.is_registered,
         .peer_id = m->peer_id,
-        .ttl_s = m->is_registered ? (uint32_t)DI_MAX(m->ttl_s - elapsed_s, 0) : 0,
-        .last_error = r->should_register ? m->last_error : DI_OK,
+        .ttl_s = m->lease.is_registered ? (uint32_t)DI_MAX(m->lease.ttl_s - elapsed_s, 0) : 0,
+        .last_error = m->lease.is_wanted ? m->lease.last_error : DI_OK,
         .reachable = m->reachable,
         .allows_tunnels = r->allows_tunnels,
-        .serves_by_tunnel = m->is_registered && m->serves_by_tunnel && r->allows_tunnels,
+        .serves_by_tunnel = m->lease.is_registered && m->serves_by_tunnel && r->allows_tunnels,
     };
     memcpy(status.rs_version, m->rs_version, sizeof(status.rs_version));
     lock_release(&r->lock);
@@ -426,25 +420,13 @@ bool registrar_is_registered(struct registrar *r)
     return registrar_status(r).is_registered;
 }
 
-/* ---- registration state from PQUERY responses ------------------------------------------------ */
-
-void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
-{
-    lock_acquire(&m->registrar->lock);
-    if (m->is_registered && ttl_s > 0)
-        registrar_on_renewed_locked(m, ttl_s);
-    else if (m->is_registered && m->renewed_at_us < asked_us)
-        registrar_on_unlisted_locked(m);
-    lock_release(&m->registrar->lock);
-}
-
 enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us)
 {
     struct registrar *r = m->registrar;
     enum di_err err = DI_OK;
 
     lock_acquire(&r->lock);
-    if (r->should_register && !m->is_registered) {
+    if (m->lease.is_wanted && !m->lease.is_registered) {
         post_request_locked(m, TARGET_LISTED, deadline_us);
         uint64_t awaited = m->posted_request_count;
         while (m->finished_request_count < awaited &&
@@ -507,7 +489,7 @@ static int64_t leave_deadline_us_locked(struct registrar *r, int64_t *left_us)
     for (size_t i = 0; i < r->server_count; i++) {
         const struct membership *m = &r->memberships[i];
         const bool is_running = m->thread.is_started && !m->is_finished;
-        const bool has_left = m->is_finished && !m->is_registered && m->backoff_us == 0;
+        const bool has_left = m->is_finished && !m->lease.is_registered && m->lease.backoff_us == 0;
         const int64_t response_us = timeout_for_urgency(&m->rtt, URGENCY_HINT);
 
         if (is_running)

@@ -9,16 +9,19 @@
  *     registrar.c    handles user requests
  *     membership.c   keeps this peer registered with one server
  *     rs_request.c   sends one request, and applies the response
+ *
+ * They report their events to lease.c, which decides what to send.
  */
 #ifndef P2PDI_JOIN_REGISTRAR_IMPL_H
 #define P2PDI_JOIN_REGISTRAR_IMPL_H
 
-#include "p2pdi/common/base/random.h"
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/common/index/changes.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/peer/join/registrar.h"
+
+#include "lease.h"
 
 struct roster_rows {
     struct wire_peer_row *list; /* each row owns its string `holds` */
@@ -51,23 +54,9 @@ struct roster {
     enum di_err merged_err;   /* why this server is absent from the last merged list, or DI_OK */
 };
 
-/* What a caller requests from a server's thread. Each value implies the lower ones. */
-enum registration_target {
-    TARGET_NONE,
-    TARGET_LISTED,    /* register or leave, according to should_register */
-    TARGET_RENEWED,   /* also renew the registration */
-    TARGET_REREGISTER /* send a new REGISTER, even if this peer is registered */
-};
-
 /*
  * The registration with one server. Its own thread sends the requests, so a server that hangs does
- * not delay the others. Two flags determine what that thread does at renewal_due_us:
- *
- *    should_register  is_registered
- *    no               no             nothing: the initial state, and the state after leaving
- *    yes              no             registers, and retries with backoff after a failure
- *    yes              yes            renews the registration
- *    no               yes            nothing: LEAVE has failed, so the RS's record will expire
+ * not delay the others.
  */
 struct membership {
     struct registrar *registrar;
@@ -76,15 +65,12 @@ struct membership {
     struct rtt rtt;
 
     /* Guarded by the registrar's lock. */
-    bool is_registered;              /* the RS lists this peer, as far as we know */
-    int64_t renewal_due_us;          /* time of the next renewal or retry */
+    struct lease lease;
     uint64_t posted_request_count;   /* requests that callers have posted to the thread */
     uint64_t finished_request_count; /* posted requests that the thread has completed */
     enum di_err last_result;         /* the result of the last finished request */
     uint64_t last_reported_seq; /* sequence number of the last request whose result was reported */
-    /* The strongest action among the pending requests: be listed, renew, or register again. */
-    enum registration_target target;
-    int64_t deadline_us; /* the latest deadline of the pending requests */
+    int64_t deadline_us;        /* the latest deadline of the pending requests */
     int64_t
         expected_done_at_us; /* when the pending requests should complete, unless the server hangs */
     unsigned waiting_caller_count; /* number of waiting callers; one of them emits deferred_event */
@@ -94,21 +80,12 @@ struct membership {
     bool has_cookie;
     bool is_cookie_shared; /* the cookie is from an old release, and may belong to another server */
     uint64_t cookie;
-    uint32_t peer_id, ttl_s;
+    uint32_t peer_id;
     enum wire_reachable reachable;
     bool serves_by_tunnel;     /* the server has agreed to relay tunnels to this peer */
     uint16_t alias_port;       /* the port that the server lists if ours was taken, or 0 */
     uint16_t tried_alias_port; /* alias requested by the current REGISTER; 0 for our real port */
     char rs_version[WIRE_VERSION_SIZE];
-    int64_t renewed_at_us; /* time of the last renewal, from which the TTL counts */
-    /*
-     * When to notify the server that our documents or our tunnel setting have changed. INT64_MAX if
-     * nothing has changed.
-     */
-    int64_t update_due_us;
-
-    int64_t backoff_us;      /* the pause before the next try; 0 if the last try succeeded */
-    enum di_err last_error;  /* why the last try failed; DI_OK after a success */
     bool is_outage_reported; /* the current outage of this server has been reported */
 
     /*
@@ -120,12 +97,6 @@ struct membership {
     bool is_waiting_on_tether;     /* the thread is blocked on `tether`; guarded by the lock */
     bool has_tunnel_notices;       /* the server announces tunnels on `tether` */
     int64_t last_tunnel_notice_us; /* when the server last announced a tunnel; 0 if never */
-    /* When to open the persistent connection `tether`. INT64_MAX means at the next renewal. */
-    int64_t tether_due_us;
-
-    /* This machine's address at the last registration or renewal; all zero before the first. */
-    struct addr source_addr;
-    bool has_network_changed; /* the network has changed since the thread's current request began */
 
     bool is_leaving;  /* the peer is stopping, and the thread is sending the final LEAVE */
     bool is_finished; /* the thread has attempted its final LEAVE, if any, and is exiting */
@@ -142,14 +113,12 @@ struct registrar {
 
     struct lock lock; /* guards the fields below; never held while waiting for a server */
     struct cond changed;
-    bool should_register; /* the user wants this peer to be registered */
-    bool allows_tunnels;  /* the user lets others download from this peer through tunnels */
-    bool should_stop;     /* makes the threads exit */
+    bool allows_tunnels; /* the user lets others download from this peer through tunnels */
+    bool should_stop;    /* makes the threads exit */
     bool should_await_all_servers; /* the next registrar_fetch_lists waits for all servers */
     uint64_t list_seq;             /* number of merged peer lists built so far */
     size_t dead_count;             /* dead peers omitted from the last merged list */
     struct addr dead_example;
-    struct prng prng;
     size_t server_count;
     struct membership memberships[]; /* one for each server */
 };
@@ -179,12 +148,6 @@ struct request_progress {
  */
 bool registrar_await_next_response_locked(struct registrar *r, const struct request_progress *p,
                                           int64_t *first_success_us, int64_t deadline_us);
-/*
- * Applies our own TTL from the response to a PQUERY that was sent at asked_us (PROTOCOL.md
- * "PQUERY"). A ttl_s of 0 means that our record is inactive or has another port. The thread then
- * registers again, if this peer should be registered.
- */
-void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us);
 /* Waits until the server lists this peer. Returns at once if the user does not want to register. */
 enum di_err registrar_await_listed(struct membership *m, int64_t deadline_us) DI_MUST_CHECK;
 
@@ -196,18 +159,8 @@ void membership_on_network_changed(struct membership *m, bool woke);
 
 /* ---- rs_request.c ------------------------------------------------------------------------------ */
 
-/*
- * Returns a random duration between us / 2 and us * 3 / 2, so that peers that lost the server
- * together do not all reconnect at once.
- */
-int64_t registrar_jitter_locked(struct registrar *r, int64_t us);
-/* Records that the server has granted ttl_s seconds. Schedules a renewal after about ttl_s / 3. */
-void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s);
-/*
- * Records that the server does not list this peer. The thread registers immediately, if this peer
- * should be registered.
- */
-void registrar_on_unlisted_locked(struct membership *m);
+/* Reports our own TTL from the response to a request that was sent at asked_us (lease_on_ttl). */
+void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us);
 /* Does this peer send its library summary (Holds) to this server? */
 bool rs_request_should_send_holds(const struct membership *m);
 /* Wakes the server's thread and all waiting callers, after the state has changed. */

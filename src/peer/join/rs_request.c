@@ -23,31 +23,14 @@ void membership_wake_locked(struct membership *m)
         net_waker_wake(m->waker);
 }
 
-int64_t registrar_jitter_locked(struct registrar *r, int64_t us)
+void registrar_on_listed(struct membership *m, uint32_t ttl_s, int64_t asked_us)
 {
-    lock_assert_held(&r->lock);
-    return us / 2 + (int64_t)prng_below(&r->prng, (uint64_t)us);
-}
-
-void registrar_on_renewed_locked(struct membership *m, uint32_t ttl_s)
-{
-    lock_assert_held(&m->registrar->lock);
-    int64_t ttl_us = ttl_s * CLOCK_US_PER_S;
-    m->ttl_s = ttl_s;
-    m->renewed_at_us = clock_mono_us();
-    m->backoff_us = 0;
-    m->last_error = DI_OK;
-    m->is_outage_reported = false;
-    m->renewal_due_us =
-        m->renewed_at_us + ttl_us / 4 + registrar_jitter_locked(m->registrar, ttl_us / 12 + 1);
-}
-
-void registrar_on_unlisted_locked(struct membership *m)
-{
-    lock_assert_held(&m->registrar->lock);
-    m->is_registered = false;
-    m->renewal_due_us = 0;
-    membership_wake_locked(m);
+    lock_acquire(&m->registrar->lock);
+    if (lease_on_ttl(&m->lease, ttl_s, asked_us, clock_mono_us()))
+        m->is_outage_reported = false;
+    else
+        membership_wake_locked(m);
+    lock_release(&m->registrar->lock);
 }
 
 void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct buf *why)
@@ -59,7 +42,8 @@ void registrar_forget_cookie(struct membership *m, uint64_t cookie, const struct
     bool is_cookie_shared = m->is_cookie_shared; /* the cookie may belong to another server */
     if (ours) {
         m->has_cookie = m->is_cookie_shared = false;
-        registrar_on_unlisted_locked(m);
+        lease_on_unlisted(&m->lease);
+        membership_wake_locked(m);
     }
     lock_release(&r->lock);
     if (!ours || is_cookie_shared)
@@ -189,9 +173,8 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     if (m->server_index == 0)
         r->env->alias_port = m->alias_port;
     wire_parse_version(head->server_agent, m->rs_version);
-    m->is_registered = true;
-    registrar_on_renewed_locked(m, head->ttl_s);
-    m->tether_due_us = m->renewed_at_us + registrar_jitter_locked(r, REGISTRAR_TETHER_US);
+    m->is_outage_reported = false;
+    lease_on_registered(&m->lease, head->ttl_s, clock_mono_us());
     membership_wake_locked(m);
     lock_release(&r->lock);
     if (reachable == WIRE_REACHABLE_NO && !was_reported)
@@ -271,7 +254,7 @@ enum di_err rs_request_register(struct membership *m, int64_t deadline_us)
 static void mark_unlisted(struct membership *m)
 {
     lock_acquire(&m->registrar->lock);
-    registrar_on_unlisted_locked(m);
+    lease_on_unlisted(&m->lease);
     lock_release(&m->registrar->lock);
 }
 
@@ -301,7 +284,6 @@ static void adopt_tether(struct membership *m, const struct wire_request *q, str
         m->tether = reply_take_client(reply);
     m->has_tunnel_notices = m->tether != NULL && q->allows_tunnels && reply->head.tunnel_tag != 0;
     lock_acquire(&m->registrar->lock);
-    m->tether_due_us = INT64_MAX;
     m->serves_by_tunnel = m->has_tunnel_notices;
     lock_release(&m->registrar->lock);
     if (m->has_tunnel_notices)
@@ -350,9 +332,6 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
      */
     if (!m->has_tunnel_notices)
         close_tether(m);
-    lock_acquire(&m->registrar->lock);
-    m->update_due_us = INT64_MAX;
-    lock_release(&m->registrar->lock);
     buf_init(&holds, WIRE_HOLDS_MAX);
     add_holds(m, &q, &holds);
     enum di_err err = call_server(m, &q, deadline_us, &reply);
@@ -386,10 +365,8 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
      * immediately, as Holds-On-Request.
      */
     if (is_reached && q.holds.n > 0)
-        m->update_due_us = 0;
-    /* If a PQUERY has found this peer unlisted in the meantime, a REGISTER must remain due. */
-    if (m->is_registered)
-        registrar_on_renewed_locked(m, ttl_s);
+        lease_on_update(&m->lease, 0);
     lock_release(&m->registrar->lock);
+    registrar_on_listed(m, ttl_s, 0);
     return DI_OK;
 }
