@@ -37,7 +37,7 @@ enum di_err listing_read_path(const char *dir, const struct listing_events *even
     const bool is_unread = err != DI_OK && err != DI_NOT_FOUND;
     if (events->left_out != NULL && is_unread)
         events->left_out(events->arg, INDEX_FILE_NAME, why);
-    if (events->left_out != NULL)
+    if (events->left_out != NULL && !events->reports_only_rfcs)
         review_companions(dir_fd, is_unread ? COMPANION_INDEX + 1 : COMPANION_INDEX, events);
     err = listing_read(dir_fd, titles, events, l);
     rfc_titles_free(titles);

@@ -10,6 +10,7 @@
 
 struct survey_walk {
     int dir_fd;
+    const struct survey_scope *scope;
     survey_fn *visit;
     void *arg;
     bool should_continue;
@@ -67,7 +68,9 @@ static void visit_file(struct survey_walk *v, struct survey_entry *s)
 
 static void on_text(void *arg, uint32_t rfc, const char *name)
 {
-    visit_file(arg, &(struct survey_entry){.file_number = rfc, .path = name});
+    struct survey_walk *v = arg;
+    if (v->scope->wants_text == NULL || v->scope->wants_text(v->arg, rfc))
+        visit_file(v, &(struct survey_entry){.file_number = rfc, .path = name});
 }
 
 static void on_unreadable(void *arg, const char *path, const char *why)
@@ -80,11 +83,18 @@ static void on_unreadable(void *arg, const char *path, const char *why)
 
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg)
 {
-    struct survey_walk v = {.dir_fd = dir_fd, .visit = visit, .arg = arg, .should_continue = true};
+    return library_survey_scope(dir, dir_fd, &(struct survey_scope){0}, visit, arg);
+}
+
+enum di_err library_survey_scope(const char *dir, int dir_fd, const struct survey_scope *scope,
+                                 survey_fn *visit, void *arg)
+{
+    struct survey_walk v = {
+        .dir_fd = dir_fd, .scope = scope, .visit = visit, .arg = arg, .should_continue = true};
     struct companion_file files[COMPANION_COUNT];
     enum di_err err = library_walk_texts(dir, on_text, on_unreadable, &v);
     if (err == DI_OK)
-        err = companions_scan_once(dir_fd, files);
+        err = companions_scan_once(dir_fd, scope->state_dir, files);
     if (err != DI_OK)
         return err;
     for (enum companion c = 0; c < COMPANION_COUNT; c++) {

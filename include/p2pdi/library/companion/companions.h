@@ -42,9 +42,14 @@ uint64_t companions_change_count(struct companions *all);
 bool companions_newest(struct companions *all, enum companion c, struct companion_file *out);
 /* Gets the user's own file, whether it is usable or not. */
 void companions_user_file(struct companions *all, enum companion c, struct companion_file *out);
-/* Reads a library's companions once. Gets the newest usable edition of each, else the user's file. */
-enum di_err companions_scan_once(int dir_fd, struct companion_file out[COMPANION_COUNT])
-    DI_MUST_CHECK;
+/* Brings the cache in `state` up to date with the library dir_fd. state may be NULL. */
+void companions_update_cache(int dir_fd, const char *state);
+/*
+ * Reads a library's companions once. Gets the newest usable edition of each, else the user's file.
+ * A file is not parsed if the cache in `state`, which may be NULL or another library's, has its hash.
+ */
+enum di_err companions_scan_once(int dir_fd, const char *state,
+                                 struct companion_file out[COMPANION_COUNT]) DI_MUST_CHECK;
 /* Did the last companions_refresh fail to read the user's or the received copy of c? */
 bool companions_has_read_failed(struct companions *all, enum companion c);
 /* Opens f for reading. Returns DI_IN_USE if the file has changed since f was filled in. */

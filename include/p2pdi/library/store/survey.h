@@ -31,4 +31,12 @@ typedef bool survey_fn(void *arg, const struct survey_entry *s);
  */
 enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg) DI_MUST_CHECK;
 
+/* Saves work in a survey. Each field may be NULL. */
+struct survey_scope {
+    bool (*wants_text)(void *arg, uint32_t rfc); /* other texts are neither read nor visited */
+    const char *state_dir;                       /* for companions_scan_once */
+};
+enum di_err library_survey_scope(const char *dir, int dir_fd, const struct survey_scope *scope,
+                                 survey_fn *visit, void *arg) DI_MUST_CHECK;
+
 #endif
