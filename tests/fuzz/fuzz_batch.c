@@ -1,8 +1,9 @@
-/* Parses arbitrary bytes as batch commands and patterns. It must not crash, and ranges stay within their bounds. */
+/* Parses arbitrary bytes as batch commands, patterns and lists. It must not crash, and ranges stay within their bounds. */
 #include "p2pdi/front/batch/batch.h"
 
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/rfc/cite/pattern.h"
+#include "p2pdi/rfc/cite/rfc_list.h"
 
 #include <stdlib.h>
 
@@ -34,5 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         batch_command_fini(&c);
         (void)pattern_matches(text, 8609, "CCNx Messages in TLV Format");
     }
+    struct rfc_list_error error;
+    struct buf items;
+    buf_init(&items, 4096);
+    check(rfc_list_parse(all, &items, &error) || error.line.n > 0);
+    buf_fini(&items);
     return 0;
 }
