@@ -23,6 +23,7 @@ KIB, MIB = 1 << 10, 1 << 20
 PORT = 65423
 STEPS = []
 REQUESTS = collections.deque(maxlen=30)  # the last ones that the stand-ins of a step have received
+COMMANDS = collections.deque(maxlen=10)  # the last ones of a step, with their statuses and output
 
 
 def step(function):
@@ -46,6 +47,7 @@ def show_evidence(name):
         if path.exists():
             print(f"--- {path}", *path.read_text(errors="replace").splitlines()[-30:], sep="\n")
             path.rename(f"{name}.{path.stem}.txt")
+    print("--- the last commands", *COMMANDS, sep="\n")
     print("--- the last requests to stand-ins", *list(REQUESTS), sep="\n", flush=True)
 
 
@@ -56,6 +58,7 @@ def run_steps():
             continue
         began = time.monotonic()
         REQUESTS.clear()
+        COMMANDS.clear()
         try:
             function()
             print(f"{function.__name__}: {time.monotonic() - began:.1f} s", flush=True)
@@ -205,9 +208,13 @@ def library(numbers=(), directory=None):
 def command(*args, state=None):
     """Runs p2pdi to its end."""
     with open("command.err", "w") as err:
-        return subprocess.run([os.environ["P2PDI"], *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=err, text=True, timeout=PATIENCE_S,
-                              env={**os.environ, "P2PDI_STATE": str((state or library()).resolve())})
+        result = subprocess.run([os.environ["P2PDI"], *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                stderr=err, text=True, timeout=PATIENCE_S,
+                                env={**os.environ, "P2PDI_STATE": str((state or library()).resolve())})
+    errors = Path("command.err").read_text(errors="replace")
+    COMMANDS.append(f"{time.monotonic():.3f} s: {args!s:.300} exited with {result.returncode}\n"
+                    f"{result.stdout[-KIB:]}{errors[-KIB:]}")
+    return result
 
 
 def peer(share, *options):
