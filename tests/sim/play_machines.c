@@ -327,9 +327,11 @@ static void offer_and_refuse(void *sock)
 
 static void crowds(struct host *h, const char *text)
 {
+    const bool is_silent = strcmp(text, "silent") == 0;
+
     answers[h->at] = text;
     for (uint16_t port = CROWD_FIRST_PORT; port < CROWD_FIRST_PORT + CROWD_PEERS; port++) {
-        (void)scene_listen_at((int)h->at, port, offer_and_refuse);
+        (void)scene_listen_at((int)h->at, port, is_silent ? NULL : offer_and_refuse);
         EXPECT(scene_has(scene_ask((int)h->at, SERVER, "REGISTER" V1 "Port: %d\r\n", port), OK));
     }
 }
@@ -426,7 +428,8 @@ const struct play_verb play_machine_verbs[] = {
     {"hangs", hangs},          /* its port accepts connections, and answers nothing */
     {"answers", answers_with}, /* a played peer gives that status to each request */
     {"offers", offers}, /* a played peer lists an unknown edition of that RFC; "huge": of 1 GiB */
-    {"crowds", crowds}, /* 70 played peers list RFC 1, and give that status in place of it */
+    {"crowds",
+     crowds}, /* 70 played peers list RFC 1, and refuse it with that status; or "silent" */
     {"claims", claims}, /* a played peer behind a firewall sends that value of Holds */
     /* A played peer lists so many RFCs, and hangs up as soon as an even number is requested. */
     {"hangs-up", hangs_up},

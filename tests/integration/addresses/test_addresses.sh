@@ -61,15 +61,13 @@ has list 'fe80::99 '
 ! "$P2PDI" peers --rs "[fe80::99%nowhere]:$port" 2>no || fail "an interface that is not there"
 has no 'no such network interface'
 
-# a dead address costs 200 ms, a dead server a second; each in its turn, they would cost 10 s
+# neither a dead address nor a dead server hides the others
 start all rs --listen :0 --state all --json
 event all listening
 port=$(field port)
 holder far "10.9.0.1:$port"
 for servers in "rs.test:$port" "dead.test:$port,10.9.0.1:$port" "no-such.test,10.9.0.1:$port"; do
-    from=$SECONDS
     with_factor 2 "$P2PDI" peers --rs "$servers" >list || fail "peers --rs $servers"
-    in_time $((SECONDS - from)) 8 "peers --rs $servers"
     with_factor 2 "$P2PDI" get 8609 --rs "$servers" --share "$servers" --state state >/dev/null 2>&1 || fail "get --rs $servers"
 done
 

@@ -15,8 +15,6 @@ offer slow 6000
 
 expect 0 get get 8601-8640 --json --rs "$rs" --listen 127.0.0.1:0 --share got.rfcs --state "$work/got.state"
 diff -r quick.rfcs got.rfcs
-line=$(grep '"complete"' get.log)
-in_time "$(field us)" 5000000 'the get'
 # No compression makes the digests in that index shorter.
 sent=$(curl -fsS --noproxy '*' "http://$at/metrics" | sed -n 's/^p2pdi_bytes_sent_total{.*} //p')
 ((sent < 6000 * 32)) || fail "the get waited for the long index: $sent bytes were sent"

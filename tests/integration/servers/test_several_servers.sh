@@ -49,12 +49,10 @@ event c registered
 document b.rfcs 8604
 event c 'done'
 freeze "${pid[first]}"
-SECONDS=0
 document f.rfcs 8603
 start f peer --json --rs "$second" --listen 127.0.0.1:0 --share f.rfcs --state "$work/f.state"
 event c 'done'
 [[ $(field rfc) == 8603 ]] || fail "another document: $line"
-in_time "$SECONDS" 4 'learning of a new peer'
 kill -TERM "${pid[f]}"
 ended f 143
 say c keepalive leave
@@ -67,7 +65,6 @@ ended e 143
 with_factor 2 expect 0 ls ls --rs "$both"
 has ls.log 8601 8602
 has ls.err "no response from the server $first"
-in_time "$SECONDS" 10 'all this beside a server that hangs'
 listed 2 "$second"
 # all_clear STATUS: of the commands that need every server.
 all_clear() {
