@@ -61,7 +61,7 @@ void lookup_write_page_path(enum lookup_expectation what, uint32_t rfc, char out
 void lookup_plan_pages(struct lookup *c, enum lookup_expectation what, uint32_t rfc)
 {
     struct remote_peers *o = c->remote;
-    uint32_t rfcs[REMOTE_AHEAD_MAX];
+    uint32_t rfcs[REMOTE_AHEAD_MAX] = {0};
     const size_t max = DI_MIN(AHEAD_PAGES_MAX / o->count, (size_t)REMOTE_AHEAD_MAX);
     o->ahead_count = lookup_take_expected(c, what, rfc, rfcs, max);
     for (size_t i = 0; i < o->ahead_count; i++)

@@ -223,13 +223,36 @@ bool serve_find_public_companion(struct library *lib, enum companion c, struct c
            trust_check(SUMS_COMPANION(c), &out->sha256) != TRUST_DIFFERS;
 }
 
+/* Sends the HTTP head of a 304, or of a 200 whose body has len bytes. */
+static void send_public_head(struct service_request *q, int status, enum companion c,
+                             const struct wire_validators *file, enum coding coding, uint64_t len)
+{
+    char hex[SHA256_HEX_SIZE], date[TEXT_HTTP_DATE_SIZE];
+    struct buf head;
+    sha256_format(file->sha256, hex);
+    text_format_http_date(file->modified_s, date);
+    buf_init(&head, HEAD_MAX);
+    service_head_begin(&head, q->parsed, status);
+    buf_printf(&head, "ETag: %s\"%s\"\r\nLast-Modified: %s\r\nCache-Control: no-cache\r\n",
+               coding != CODING_IDENTITY ? "W/" : "", hex, date);
+    if (status == 200)
+        buf_printf(&head, "Content-Type: %s\r\nContent-Length: %ju\r\n",
+                   c == COMPANION_ERRATA ? "application/json" : "text/plain; charset=utf-8",
+                   (uintmax_t)len);
+    service_append_coding_fields(&head, WIRE_HTTP, status == 200 ? coding : CODING_IDENTITY);
+    wire_head_field(&head, "X-Content-Type-Options", "nosniff");
+    wire_head_end(&head);
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
+                  head.len, NULL, 0);
+    server_conn_send_buf(q->conn, &head);
+}
+
 void serve_public_companion(struct service_request *q, const char *name)
 {
     struct library *lib = serve_from_request(q)->env->library;
     enum companion c = COMPANION_INDEX;
     struct companion_file f;
-    char hex[SHA256_HEX_SIZE], date[TEXT_HTTP_DATE_SIZE];
-    struct buf head;
+    struct buf coded;
     if (lib == NULL || !companion_find(slice_of(name), &c) ||
         !serve_find_public_companion(lib, c, &f)) {
         if (catalog_is_scanned(serve_from_request(q)->catalog))
@@ -251,27 +274,23 @@ void serve_public_companion(struct service_request *q, const char *name)
     struct outgoing_file *s = open_file(q, &f);
     if (s == NULL)
         return;
-    sha256_format(&f.sha256, hex);
-    text_format_http_date(now.modified_s, date);
-    buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->parsed, status);
-    buf_printf(&head, "ETag: \"%s\"\r\nLast-Modified: %s\r\nCache-Control: no-cache\r\n", hex,
-               date);
-    if (status == 200)
-        buf_printf(&head, "Content-Type: %s\r\nContent-Length: %ju\r\n",
-                   c == COMPANION_ERRATA ? "application/json" : "text/plain; charset=utf-8",
-                   (uintmax_t)f.id.size_bytes);
-    wire_head_field(&head, "X-Content-Type-Options", "nosniff");
-    wire_head_end(&head);
-    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
-                  head.len, NULL, 0);
-    server_conn_send_buf(q->conn, &head);
-    if (status == 200 && q->parsed->method == WIRE_HTTP_GET) {
+    /* If-Match needs the strong ETag, which identifies the uncompressed bytes. */
+    enum coding coding = q->parsed->has_if_match ? CODING_IDENTITY : content_coding_for_list(q);
+    buf_init(&coded, (size_t)f.id.size_bytes);
+    if (status == 200 && coding != CODING_IDENTITY && !compress_file(s, coding, &coded))
+        coding = CODING_IDENTITY;
+    send_public_head(q, status, c, &now, coding,
+                     coding != CODING_IDENTITY ? coded.len : f.id.size_bytes);
+    const bool has_body = status == 200 && q->parsed->method == WIRE_HTTP_GET;
+    if (has_body)
         clients_on_companion(q, companion_name(c));
+    if (has_body && coding == CODING_IDENTITY)
         server_conn_send_from_reader(q->conn, read_file, 0, f.id.size_bytes, close_file, s);
-    } else {
+    else
         close_file(s);
-    }
+    if (has_body && coding != CODING_IDENTITY)
+        server_conn_send_buf(q->conn, &coded);
+    buf_fini(&coded);
     service_close_if_requested(q->conn, q->parsed);
 }
 
