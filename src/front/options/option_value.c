@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/stats/experiment.h"
 #include "p2pdi/lookup/results/results.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 
 #include <ctype.h>
 #include <pwd.h>
@@ -197,6 +198,18 @@ static bool is_document_size(const char *text)
            n <= EXPERIMENT_SIZE_MAX;
 }
 
+static bool is_rfc_list(const char *text)
+{
+    struct slice rest = slice_of(text), word;
+    struct rfc_range range;
+    enum rfc_set_part part;
+    size_t count = 0;
+
+    while ((part = rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word)) == RFC_SET_RANGE)
+        count++;
+    return part == RFC_SET_END && count > 0;
+}
+
 static bool is_server_list(const char *text)
 {
     struct slice rest = slice_of(text), host = {0};
@@ -255,6 +268,7 @@ bool option_value_is_valid(enum option_kind kind, const char *text, const char *
         [KIND_INVITATION] = "of the form HOST:PORT/CODE",
         [KIND_COMPRESS] = "'auto', 'always' or 'never'",
         [KIND_GLOBS] = "a pattern such as vendor or *.min.js",
+        [KIND_RFCS] = "a list of RFC numbers, such as 793,2616",
         [KIND_BASELINE] = "a file name",
         [KIND_FORMAT] = "'text', 'json', 'sarif' or 'baseline'",
         [KIND_SCRIPT] = "", /* a script's commands are checked later, before any of them runs */
@@ -282,6 +296,8 @@ bool option_value_is_valid(enum option_kind kind, const char *text, const char *
         return is_document_size(text);
     case KIND_SERVERS:
         return is_server_list(text);
+    case KIND_RFCS:
+        return is_rfc_list(text);
     case KIND_PEER:
         return is_peer_spec(text);
     case KIND_LISTEN:

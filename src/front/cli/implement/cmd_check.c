@@ -3,6 +3,7 @@
  * citations that need attention. Main thread.
  */
 #include "baseline.h"
+#include "check_summary.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/setup/lookup_session.h"
@@ -11,6 +12,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/cite/citations.h"
+#include "p2pdi/rfc/cite/rfc_set.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 
 #include <stdio.h>
@@ -38,6 +40,8 @@ struct check_state {
     struct events *events;
     enum check_format format;
     struct baseline baseline;
+    const char *accepted_rfcs; /* the value of --accept, or NULL */
+    struct check_summary summary;
     struct citation_entry *citations;
     size_t citation_count, cap;
     const char *current_path; /* the file being read; NULL once its path is stored in `paths` */
@@ -80,11 +84,22 @@ static const char *relative_name(const char *path, char absolute[PATH_MAX])
     return path;
 }
 
+static bool is_accepted(const struct check_state *c, uint32_t rfc)
+{
+    struct slice rest = slice_of(c->accepted_rfcs != NULL ? c->accepted_rfcs : ""), word;
+    struct rfc_range range;
+
+    while (rfc_set_next(&rest, RFC_NUMBER_MAX, &range, &word) == RFC_SET_RANGE)
+        if (rfc >= range.first && rfc <= range.last)
+            return true;
+    return false;
+}
+
 static void add_citation(void *arg, const struct rfc_citation *citation)
 {
     struct check_state *c = arg;
 
-    if (citation->is_suppressed) {
+    if (citation->is_suppressed || is_accepted(c, citation->rfc)) {
         c->ignored_count++;
         return;
     }
@@ -339,6 +354,23 @@ static void report_unknown_rfcs(struct lookup_session *session, struct check_sta
     }
 }
 
+/* The citations must be sorted by RFC. */
+static void summarise_findings(struct check_state *c, struct lookup *lookup)
+{
+    const struct citation_entry *end = c->citations + c->citation_count;
+    size_t count = 0;
+
+    for (const struct citation_entry *x = c->citations; x < end; x++) {
+        if (x->kind != FINDING_NONE)
+            count++;
+        if (x + 1 == end || x[1].citation.rfc != x->citation.rfc) {
+            check_summary_add(&c->summary, x->citation.rfc, count);
+            count = 0;
+        }
+    }
+    check_summary_describe(&c->summary, lookup);
+}
+
 /* Announces what check_rfc will look up, so that peers are asked about many RFCs at once. */
 static enum di_err announce_rfcs(struct lookup *lookup, const struct check_state *c)
 {
@@ -384,6 +416,8 @@ static enum di_err check_all_citations(struct lookup_session *session, void *arg
     accept_by_baseline(c, true);
     accept_by_baseline(c, false);
     report_unknown_rfcs(session, c);
+    if (c->format == FORMAT_TEXT)
+        summarise_findings(c, session->lookup);
     qsort(c->citations, c->citation_count, sizeof(*c->citations), compare_by_order);
     lookup_session_report_gaps(session);
     return DI_OK;
@@ -465,6 +499,7 @@ static enum cli_exit print_results(struct check_state *c, const struct options *
         return code;
     if (c->exit_code == CLI_EXIT_RS)
         return CLI_EXIT_RS;
+    check_summary_print(&c->summary, e);
     if (fails)
         events_info(e, FINDING_HELP);
     if (is_complete)
@@ -502,7 +537,7 @@ static enum cli_exit load_baseline(struct check_state *c, const char *path)
 enum cli_exit cmd_check(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
-    struct check_state c = {.events = e};
+    struct check_state c = {.events = e, .accepted_rfcs = options_text(o, OPT_ACCEPT)};
     enum cli_exit code = CLI_EXIT_OK;
 
     c.format = (enum check_format)options_choice_index(KIND_FORMAT, options_text(o, OPT_FORMAT));

@@ -9,7 +9,7 @@
 
 #define FINDING_HELP                                                                               \
     ("To accept a citation, write \"" RFC_CITATION_MARK                                            \
-     "\" on the same line or the line above, or use --baseline.")
+     "\" on the same line or the line above, or use --accept or --baseline.")
 
 /* X(KIND, name, level in SARIF, meaning) */
 #define FINDING_MAP(X)                                                                             \
