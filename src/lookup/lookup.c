@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FULL_LIBRARY_TEXTS 9000
 #define DB_FILE_COUNT 4 /* the cards and the index of two libraries */
 
 void lookup_begin_step(struct lookup *c, const char *sentence)
@@ -128,7 +127,7 @@ bool lookup_has_full_library(struct lookup *c)
     struct number_set texts = {0};
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         cards_list_texts(c->libraries[i].sources.cards, &texts);
-    const bool is_full = texts.count >= FULL_LIBRARY_TEXTS;
+    const bool is_full = texts.count >= LOOKUP_FULL_LIBRARY_TEXTS;
     number_set_fini(&texts);
     return is_full;
 }

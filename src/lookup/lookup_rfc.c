@@ -1,5 +1,6 @@
 /* Assembles one RFC: text, metadata, errata and findings. Runs on the calling thread. */
 #include "lookup_impl.h"
+#include "unsearched.h"
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
@@ -52,9 +53,32 @@ static enum di_err add_text(struct lookup *c, struct lookup_rfc *doc)
 
 /* ---- the metadata ---------------------------------------------------------------------------- */
 
+/*
+ * Takes the errata from the peers' notes. A peer with errata.json sends these even if it sends no
+ * info, because it cannot search or knows nothing else about the RFC.
+ */
+static void add_errata_from_notes(struct lookup *c, struct rfc_info *info)
+{
+    struct rfc_notes notes = {0};
+    if (!c->remote->has_no_errata && lookup_find_notes(c, info->card.rfc, false, &notes) == DI_OK)
+        info->has_errata = notes.has_errata;
+    c->remote->has_no_errata = !notes.has_errata && notes.errata_count == 0;
+    for (size_t i = 0; i < notes.errata_count; i++)
+        if (!search_add_info_erratum(info, &notes.errata[i]))
+            info->has_errata = false;
+    info->is_unchecked |= c->is_trusting && (info->has_errata || info->erratum_count > 0);
+    c->gap_flags->are_errata_unknown |= !info->has_errata;
+    rfc_notes_fini(&notes);
+}
+
 static enum di_err add_info(struct lookup *c, struct lookup_rfc *doc)
 {
     doc->info_err = lookup_find_info(c, doc->rfc, doc->loaded_parts & LOOKUP_CONTENTS, &doc->info);
+    if (doc->info_err == DI_OK && c->remote != NULL && !doc->info.has_errata &&
+        doc->info.erratum_count == 0)
+        add_errata_from_notes(c, &doc->info);
+    if (doc->info_err == DI_OK)
+        unsearched_record(c); /* those RFCs may cite this one */
     return doc->info_err == DI_NOT_FOUND || doc->info_err == DI_BUSY ? DI_OK : doc->info_err;
 }
 
@@ -90,6 +114,7 @@ static enum di_err add_citers(struct lookup *c, struct lookup_rfc *doc)
 static enum di_err add_notes(struct lookup *c, struct lookup_rfc *doc)
 {
     const enum di_err err = lookup_find_notes(c, doc->rfc, doc->is_from_peer, &doc->notes);
+    c->gap_flags->are_errata_unknown |= !doc->notes.has_errata;
     lookup_record_standing(c, rfc_notes_standing(&doc->notes), doc->notes.has_index);
     if ((doc->shown_text != NULL || (doc->loaded_parts & LOOKUP_BYTES) != 0) &&
         !cards_is_in_signed_list(doc->rfc))

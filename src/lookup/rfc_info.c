@@ -76,15 +76,19 @@ static enum di_err read_text(struct cards *cards, struct rfc_info *info)
     return err;
 }
 
-static bool add_erratum(void *arg, const struct rfc_erratum *e)
+bool search_add_info_erratum(struct rfc_info *info, const struct rfc_erratum *e)
 {
-    struct rfc_info *info = arg;
     if (!ARRAY_ROOM(info->errata, info->erratum_count, info->erratum_cap))
         return false;
     struct info_erratum *own = &info->errata[info->erratum_count++];
     *own = (struct info_erratum){.id = e->id, .state = e->state, .is_technical = e->is_technical};
     (void)text_sanitise(own->section, sizeof own->section, slice_of(e->section));
     return true;
+}
+
+static bool add_erratum(void *info, const struct rfc_erratum *e)
+{
+    return search_add_info_erratum(info, e);
 }
 
 static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
@@ -115,12 +119,29 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
  * Fills in what is missing in `info` from a peer's response. Arrays are swapped, so the caller
  * still frees `theirs`.
  */
+/* Fills in what a card from a first page is missing. */
+static void complete_card(struct rfc_card *card, const struct rfc_card *other)
+{
+    card->status = briefs_better_status(card->status, other->status);
+    if (card->year == 0) {
+        card->year = other->year;
+        card->month = other->month;
+        card->day = other->day;
+    }
+    if (card->series == RFC_SERIES_NONE) {
+        card->series = other->series;
+        card->series_number = other->series_number;
+    }
+}
+
 static void merge_info(const struct search_sources *s, struct rfc_info *info,
                        struct rfc_info *theirs, bool is_index_signed)
 {
     struct rfc_info own = *info;
     if (own.card.title[0] == '\0')
         info->card = theirs->card;
+    else if (!s->is_trusting)
+        complete_card(&info->card, &theirs->card);
     if (own.absence == RFC_NOT_ABSENT && !s->is_trusting)
         info->absence = theirs->absence;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {

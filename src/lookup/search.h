@@ -48,5 +48,7 @@ enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
                                    struct rfc_info *out) DI_MUST_CHECK;
 /* Fills an empty info from a draft's own text. */
 enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out) DI_MUST_CHECK;
+/* Appends an erratum to the info. Returns false if out of memory. */
+bool search_add_info_erratum(struct rfc_info *info, const struct rfc_erratum *e);
 
 #endif

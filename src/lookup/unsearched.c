@@ -54,7 +54,7 @@ static void read_index(void *arg, size_t i)
     const struct index_reader reader = {
         .has_digest = has_digest, .on_row = on_row, .on_end = on_end, .arg = r};
     fanout_mark_enough(&r->base.fanout); /* the result does not wait long for this */
-    if (p->state != REMOTE_INCAPABLE)
+    if (!remote_peer_cannot_search(p))
         return;
     const int64_t deadline_us = clock_mono_us() + timeout_scaled(WAIT_CALL);
     const enum di_err err = oneshot_get_index_dedup(r->base.client, &p->addr, deadline_us, &reader);
@@ -71,24 +71,31 @@ static bool is_searched(const struct lookup *c, const struct number_set *local_r
     return number_set_has(local_rfcs, rfc);
 }
 
-void unsearched_record(struct lookup *c)
+static void count_unsearched(struct lookup *c)
 {
     struct number_set local_rfcs = {0};
-    bool has_incapable = false;
-    for (size_t i = 0; c->remote != NULL && i < c->remote->count; i++)
-        has_incapable |= c->remote->items[i].state == REMOTE_INCAPABLE;
-    if (!has_incapable)
-        return;
     struct unsearched_round r = {.base.fanout = {.count = c->remote->count, .query = read_index}};
     lock_init(&r.lock);
     (void)!lookup_run_round(c, &r.base);
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         cards_list_texts(c->libraries[i].sources.cards, &local_rfcs);
-    c->gap_flags->unsearched_rfcs = (struct lookup_rfc_sample){0};
     for (size_t i = 0; i < r.rfcs.count; i++)
         if (!is_searched(c, &local_rfcs, r.rfcs.numbers[i]))
-            lookup_sample_add(&c->gap_flags->unsearched_rfcs, r.rfcs.numbers[i]);
+            lookup_sample_add(&c->remote->unsearched_rfcs, r.rfcs.numbers[i]);
     number_set_fini(&local_rfcs);
     number_set_fini(&r.rfcs);
     lock_fini(&r.lock);
+}
+
+void unsearched_record(struct lookup *c)
+{
+    struct remote_peers *o = c->remote;
+    if (o == NULL)
+        return;
+    for (size_t i = 0; i < o->count && !o->has_counted_unsearched; i++)
+        if (remote_peer_cannot_search(&o->items[i])) {
+            count_unsearched(c);
+            o->has_counted_unsearched = true;
+        }
+    c->gap_flags->unsearched_rfcs = o->unsearched_rfcs;
 }

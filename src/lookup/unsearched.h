@@ -6,7 +6,7 @@
 
 /*
  * Records these RFCs in the gaps of the current result. Call it after the peers in c->remote have
- * been asked for their holdings. Requests the index of each peer that cannot search.
+ * been asked for their holdings. Requests the index of each peer that cannot search, once.
  */
 void unsearched_record(struct lookup *c);
 

@@ -31,7 +31,8 @@ static bool is_cancelled(void *arg)
 static bool check_peers_for_missing_rfcs(struct renderer *w)
 {
     struct catalog_counts n;
-    int64_t began_us = clock_mono_us();
+    lock_acquire(&w->refresh->lock);
+    const int64_t began_us = clock_mono_us();
     if (began_us >= w->refresh->due_us) {
         w->refresh->is_incomplete = !w->host->refresh_catalog(w->host->arg);
         const int64_t now_us = clock_mono_us();
@@ -39,8 +40,10 @@ static bool check_peers_for_missing_rfcs(struct renderer *w)
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
         w->refresh->due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
+    const bool is_incomplete = w->refresh->is_incomplete;
+    lock_release(&w->refresh->lock);
     catalog_count(w->host->catalog, &n);
-    w->has_unknown_holdings = w->refresh->is_incomplete && n.held_count < LOOKUP_FULL_LIBRARY_TEXTS;
+    w->has_unknown_holdings = is_incomplete && n.held_count < LOOKUP_FULL_LIBRARY_TEXTS;
     return n.document_count > n.held_count || w->has_unknown_holdings;
 }
 

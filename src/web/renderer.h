@@ -4,6 +4,7 @@
 
 #include "routes.h"
 
+#include "p2pdi/common/base/thread.h"
 #include "p2pdi/peer/env/addon.h"
 #include "p2pdi/peer/env/env.h"
 
@@ -11,8 +12,9 @@
 
 /* What the rendering threads know about the latest refresh of the other peers' holdings. */
 struct catalog_refresh {
-    _Atomic(int64_t) due_us; /* when to repeat it */
-    _Atomic(bool) is_incomplete;
+    struct lock lock; /* held during a refresh, so that no page shows half of its result */
+    int64_t due_us;   /* when to repeat it */
+    bool is_incomplete;
 };
 
 /* The state of one rendering thread. All but the first four members start as zero. */

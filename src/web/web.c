@@ -350,6 +350,7 @@ static enum di_err web_new(const struct addon_host *host, void **out)
     }
     w->host = *host;
     page_cache_init(&w->cache);
+    lock_init(&w->refresh.lock);
     lock_init(&w->lock);
     init_lane(w, &w->lanes[RENDER_LOCAL], false);
     init_lane(w, &w->lanes[RENDER_REMOTE], true);
@@ -395,6 +396,7 @@ static void web_free(void *self)
         cond_fini(&l->wake);
     page_cache_fini(&w->cache);
     lock_fini(&w->lock);
+    lock_fini(&w->refresh.lock);
     free(w);
 }
 

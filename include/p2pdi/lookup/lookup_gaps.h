@@ -27,6 +27,7 @@ struct lookup_gap_flags {
     bool has_withheld_query; /* the query was withheld from peers that no server vouches for */
     bool has_unsigned_metadata; /* the result has metadata that the signed list does not cover */
     bool reports_standing;      /* the result states or implies what is obsolete or updated */
+    bool are_errata_unknown;    /* no errata.json was available for an RFC's notes */
     bool is_standing_unknown;   /* no rfc-index.txt confirms what is obsolete or updated */
     int64_t peer_index_date_s;  /* date of the rfc-index.txt that a peer's response is based on */
     uint32_t unlisted_rfc;      /* the RFC whose text is not in the signed list, or 0 */
