@@ -312,7 +312,7 @@ static bool web_serve(void *self, struct service_request *q)
         return false;
     if (fault.status == 302)
         service_send_redirect(q, fault.text);
-    else if (fault.status == 400)
+    else if (fault.status == 400 && strcmp(v.route->content_type, SITE_CONTENT_TYPE) == 0)
         service_send_error_page(q, fault.status, "Invalid address", fault.text);
     else if (fault.status != 0)
         service_send_error(q, fault.status, fault.text);

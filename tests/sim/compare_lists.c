@@ -236,6 +236,15 @@ json_t *compare_server_lists(void)
 
     for (size_t i = 0; i < json_array_size(tsv); i++)
         derive_cells(json_array_get(tsv, i));
+    /* Only the page knows whether a reachable peer sends its metrics, and a bare port does not. */
+    for (size_t i = 0; i < json_array_size(page); i++) {
+        json_t *row = json_array_get(page, i);
+
+        if (strcmp(shelf_text(row, "State"), "registered, but not responding") == 0) {
+            set_cell(row, "State", "active");
+            set_cell(row, "Reachable", "yes");
+        }
+    }
     compare_tables("/peers.json", parse_json(bodies[2], "peers"), tsv, peers_json);
     compare_tables("the server's page", select_rows(page, "State", "inactive", false), tsv,
                    peers_html);
