@@ -3,9 +3,11 @@
 # shellcheck source=tests/integration/helpers/rfc_site.sh
 source "$(dirname "$0")/../helpers/rfc_site.sh"
 
-# rsync's port refuses: everything comes by HTTPS, over a few connections.
+# rsync's port refuses: everything comes by HTTPS, over a few connections. One text comes after a redirect.
+echo moved >site/rfc/rfc8620.txt.how
 update 0 a
 is_whole a
+[[ $(grep -c rfc8620 requests.log) == 2 ]] || fail "the text after the redirect was not accepted"
 has update.err 'trying https://www.rfc-editor.org' '32 new'
 has_not requests.log rfc8599 rfc8600
 (($(grep /rfc/ requests.log | cut -d' ' -f2 | sort -u | wc -l) <= 4)) || fail "too many connections"
