@@ -243,6 +243,8 @@ json_t *compare_server_lists(void)
         if (strcmp(shelf_text(row, "State"), "registered, but not responding") == 0) {
             set_cell(row, "State", "active");
             set_cell(row, "Reachable", "yes");
+        } else if (strcmp(shelf_text(row, "Reachable"), "unknown") == 0) {
+            set_cell(row, "Reachable", "no"); /* the other lists have one word for both */
         }
     }
     compare_tables("/peers.json", parse_json(bodies[2], "peers"), tsv, peers_json);
