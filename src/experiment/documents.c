@@ -143,14 +143,14 @@ static void copy_if_chosen(void *arg, uint32_t rfc, const char *name)
 }
 
 /*
- * Copies documents from cfg->rfc_dir. Uses library_walk_texts, to select only files that a peer
- * would share.
+ * Copies documents from cfg->rfc_dir. Selects only files that a peer would share, since a peer of
+ * the experiment waits until it offers all of its documents.
  */
 static enum di_err copy_from_directory(struct documents *d, const struct experiment_config *cfg,
                                        char why[DI_LONG_WHY_SIZE])
 {
     struct directory_scan t = {.docs = d, .source_dir = cfg->rfc_dir, .why = why};
-    enum di_err err = library_walk_texts(cfg->rfc_dir, add_to_list, NULL, &t);
+    enum di_err err = library_walk_checked_texts(cfg->rfc_dir, add_to_list, &t);
 
     if (err != DI_OK) {
         snprintf(why, DI_LONG_WHY_SIZE, "cannot read the directory %.300s: %s", cfg->rfc_dir,
@@ -184,7 +184,7 @@ size_t documents_count_in_dir(const char *dir)
 {
     size_t count = 0;
 
-    return library_walk_texts(dir, count_document, NULL, &count) == DI_OK ? count : 0;
+    return library_walk_checked_texts(dir, count_document, &count) == DI_OK ? count : 0;
 }
 
 /* ---- all documents --------------------------------------------------------------------------- */

@@ -88,6 +88,22 @@ enum di_err library_walk_texts(const char *dir,
     return err;
 }
 
+enum di_err library_walk_checked_texts(const char *dir,
+                                       void (*text)(void *arg, uint32_t rfc, const char *name),
+                                       void *arg)
+{
+    struct listing l;
+    const enum di_err err = listing_read_path(dir, &(struct listing_events){0}, &l);
+    const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    for (size_t i = 0; err == DI_OK && i < l.file_count; i++)
+        if (l.files[i].parsed.format == LIBRARY_TXT &&
+            !hash_fails_quick_check(dir_fd, l.files[i].name))
+            text(arg, l.files[i].parsed.rfc, l.files[i].name);
+    close_if_open(dir_fd);
+    listing_free(&l);
+    return err;
+}
+
 enum di_err library_find_text_below(const char *dir, uint32_t below)
 {
     struct listing l;

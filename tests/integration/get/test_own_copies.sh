@@ -31,7 +31,6 @@ head -n 100 right/rfc8003.txt >folder.rfcs/rfc8003.txt
 cp right/rfc8004.txt folder.rfcs
 sed -i 's/Line 30 /Mine 30 /' mine/rfc8004.txt
 restart folder 4
-folder=$at
 expect 5 tie verify "${own[@]}"
 has tie.log "RFC 8003 here differs from what others have, but the vote is tied at one copy each" \
     'RFC 8004 here differs'

@@ -37,6 +37,7 @@ TEST_WITH(documents_are_the_texts_that_a_peer_would_offer, make_dir, NULL)
     help_write_text(dir, "RFC7.TXT", "seven");
     help_write_text(dir, "rfc0099999.txt", "large");
     help_write_text(dir, "rfc8.txt", "");
+    help_write_text(dir, "rfc11.txt", "Network Working Group\nRequest for Comments: 12\n");
     help_write_text(dir, "rfc9.pdf", "%PDF-1.4 nine");
     help_write_text(dir, "rfc-index.txt", "not this one");
     (void)snprintf(name, sizeof name, "%s/rfc10.txt", dir);
