@@ -412,7 +412,7 @@ static float missing_subject_share(const struct section_match *m, size_t old, si
 }
 
 /*
- * Does `new` have the title of a different old section, while some new section has the title of
+ * Does `new` have the title of a different old section, even a subsection, while some new section has the title of
  * c->old_section?
  */
 static bool has_other_section_title(const struct section_match *m, const struct successor_search *c,
@@ -423,7 +423,7 @@ static bool has_other_section_title(const struct section_match *m, const struct 
     if (c->has_same_title && strcasecmp(m->sections[c->old_section].title, title) != 0)
         for (size_t i = 0; i < m->old_count; i++)
             if (strcasecmp(m->sections[i].title, title) == 0 &&
-                !sections_overlap(m, i, c->old_section))
+                !is_within_section(m, c->old_section, i))
                 return true;
     return false;
 }

@@ -285,3 +285,15 @@ TEST(an_erratum_marks_the_words_that_change)
         assert_string_equal(after, cases[i].after_marks);
     }
 }
+
+TEST(a_section_is_not_succeeded_by_the_successor_of_its_subsection)
+{
+#define METAL RINGS " " WEATHER " " LIMIT " Aluminium rings resist fog and hail."
+#define FITTING "Fit the rings while each chick eats millet."
+#define LOFTS "Perches need straw, and roofs need tar."
+    assert_leads("Top\n\n1.  Rings\n\n" SECTION("1.1.  Metal", METAL)
+                     SECTION("1.2.  Fitting", FITTING) SECTION("2.  Lofts", LOFTS),
+                 "Top\n\n" SECTION("1.  Metal", METAL) SECTION("2.  Rings", FITTING)
+                     SECTION("3.  Lofts", LOFTS),
+                 RFC_FINDINGS_ALL, "1>2 1.1>1 1.2>2 2>3 ");
+}
