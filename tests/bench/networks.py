@@ -247,6 +247,12 @@ KINDS = {
     "switch-3to1": Net(holder=12),
     "switch-strong": Net(holder=FAST),
     "switch-shares": Net(want="shares"),
+    # The Wi-Fi table in docs/PERFORMANCE.md has these rows (select them with --rows):
+    # - the channel is the bottleneck: air-cable with --fresh, air-cable-20, air-late, air-tunnel, air-generous,
+    #   air-up-high and air-vm-tunnel;
+    # - the holder is the bottleneck: air-thin, air-up, air-branch, air-limited, air-limited-1 and air-vm-cables;
+    # - the other three: air-vm, air-vm-all and air-capped-1.
+    # Its text also quotes switch-limited and crawl.
     "air-cable": AIR,
     "air-cable-20": replace(AIR, receivers=20, air=16),
     "air-all": replace(AIR, air=16, is_holder_inside=True),
