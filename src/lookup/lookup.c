@@ -62,6 +62,25 @@ void lookup_close_files(struct lookup_library *l)
     l->open_parts = 0;
 }
 
+void lookup_drop_texts(struct lookup *c)
+{
+    while (c->text_count > 0)
+        buf_fini(&c->texts[--c->text_count].bytes);
+    free(c->texts);
+    c->texts = NULL;
+    c->text_cap = 0;
+}
+
+void lookup_release_peers(struct lookup *c)
+{
+    for (size_t i = 0; i < LOOKUP_EXPECTATIONS; i++)
+        number_set_fini(&c->expected_rfcs[i]);
+    briefs_fini(&c->peer_briefs);
+    lookup_drop_texts(c);
+    if (c->remote != NULL)
+        remote_peers_release(c->remote);
+}
+
 void lookup_free(struct lookup *c)
 {
     if (c == NULL)

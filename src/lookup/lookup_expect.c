@@ -17,25 +17,6 @@ void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_
         (void)number_set_add(&c->expected_rfcs[what], rfcs[i]);
 }
 
-enum di_err lookup_announce(struct lookup *c, unsigned parts, uint32_t rfc)
-{
-    static const unsigned needed_by[LOOKUP_EXPECTATIONS] = {
-        [LOOKUP_EXPECT_TEXT] = LOOKUP_BYTES | LOOKUP_TEXT,
-        [LOOKUP_EXPECT_INFO] = LOOKUP_INFO,
-        [LOOKUP_EXPECT_NOTES] = LOOKUP_NOTES,
-        [LOOKUP_EXPECT_STANDING] = LOOKUP_STANDING};
-    struct rfc_notes notes = {0};
-    for (enum lookup_expectation what = 0; what < LOOKUP_EXPECTATIONS; what++)
-        if (parts & needed_by[what])
-            lookup_expect(c, what, &rfc, 1);
-    const enum di_err err =
-        parts & LOOKUP_SUCCESSORS ? lookup_find_standing(c, rfc, &notes) : DI_OK;
-    lookup_expect(c, LOOKUP_EXPECT_TEXT, notes.current_replacements.rfcs,
-                  notes.current_replacements.count);
-    rfc_notes_fini(&notes);
-    return err;
-}
-
 size_t lookup_take_expected(struct lookup *c, enum lookup_expectation what, uint32_t rfc,
                             uint32_t *out, size_t max)
 {
@@ -66,14 +47,4 @@ void lookup_plan_pages(struct lookup *c, enum lookup_expectation what, uint32_t 
     o->ahead_count = lookup_take_expected(c, what, rfc, rfcs, max);
     for (size_t i = 0; i < o->ahead_count; i++)
         lookup_write_page_path(what, rfcs[i], o->ahead_paths[i]);
-}
-
-void lookup_release_peers(struct lookup *c)
-{
-    for (size_t i = 0; i < LOOKUP_EXPECTATIONS; i++)
-        number_set_fini(&c->expected_rfcs[i]);
-    briefs_fini(&c->peer_briefs);
-    lookup_drop_texts(c);
-    if (c->remote != NULL)
-        remote_peers_release(c->remote);
 }

@@ -92,6 +92,10 @@ void lookup_begin_step(struct lookup *c, const char *sentence);
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
     DI_MUST_CHECK;
 void lookup_close_files(struct lookup_library *l);
+/* Frees the texts that were downloaded ahead. */
+void lookup_drop_texts(struct lookup *c);
+/* Closes the connections to the peers, and forgets what was expected or requested ahead. */
+void lookup_release_peers(struct lookup *c);
 /*
  * Opens these parts of the current library's cards, and calls `query` unless it is NULL. If a file
  * turns out to be damaged, both steps are repeated, so `query` must discard its earlier results.
@@ -133,10 +137,6 @@ void lookup_warn(struct lookup_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 /* Records that these RFCs will be looked up. Sends nothing. */
 void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_t *rfcs,
                    size_t count);
-/* Implements LOOKUP_ANNOUNCE. `parts` must include their dependencies. */
-enum di_err lookup_announce(struct lookup *c, unsigned parts, uint32_t rfc) DI_MUST_CHECK;
-/* Closes the connections to the peers, and forgets what was expected or requested ahead. */
-void lookup_release_peers(struct lookup *c);
 /*
  * If `rfc` is expected, moves it and the next expected RFCs to `out`, at most max in all. Returns
  * their number.
@@ -199,7 +199,6 @@ enum di_err lookup_prefetch_texts(struct lookup *c, const struct rfc_relatives *
                                   struct rfc_relatives *missing) DI_MUST_CHECK;
 /* Would the text have to be downloaded, and could it share a batch with others? */
 bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc);
-void lookup_drop_texts(struct lookup *c);
 /*
  * Downloads a text, trying one holder after another until the deadline. All offers must be for the
  * same RFC. If they differ, the edition is chosen as for a download (rfc/metadata/verdict.h). The

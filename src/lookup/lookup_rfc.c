@@ -451,6 +451,26 @@ static const struct part_step {
 };
 #define STEP_COUNT (sizeof steps / sizeof steps[0])
 
+/* Implements LOOKUP_ANNOUNCE. `parts` must include their dependencies. */
+static enum di_err announce_parts(struct lookup *c, unsigned parts, uint32_t rfc)
+{
+    static const unsigned needed_by[LOOKUP_EXPECTATIONS] = {
+        [LOOKUP_EXPECT_TEXT] = LOOKUP_BYTES | LOOKUP_TEXT,
+        [LOOKUP_EXPECT_INFO] = LOOKUP_INFO,
+        [LOOKUP_EXPECT_NOTES] = LOOKUP_NOTES,
+        [LOOKUP_EXPECT_STANDING] = LOOKUP_STANDING};
+    struct rfc_notes notes = {0};
+    for (enum lookup_expectation what = 0; what < LOOKUP_EXPECTATIONS; what++)
+        if (parts & needed_by[what])
+            lookup_expect(c, what, &rfc, 1);
+    const enum di_err err =
+        parts & LOOKUP_SUCCESSORS ? lookup_find_standing(c, rfc, &notes) : DI_OK;
+    lookup_expect(c, LOOKUP_EXPECT_TEXT, notes.current_replacements.rfcs,
+                  notes.current_replacements.count);
+    rfc_notes_fini(&notes);
+    return err;
+}
+
 enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc)
 {
     const bool is_draft = draft_text(doc->rfc) != NULL;
@@ -459,7 +479,7 @@ enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc
         if (parts & s->parts)
             parts |= s->required_parts;
     if (parts & LOOKUP_ANNOUNCE)
-        return lookup_announce(c, parts, doc->rfc);
+        return announce_parts(c, parts, doc->rfc);
     parts &= ~doc->loaded_parts;
     doc->loaded_parts |= parts & ~(unsigned)LOOKUP_THEN_IDLE;
     lookup_begin_gaps(c, &doc->gaps);

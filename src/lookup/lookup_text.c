@@ -189,15 +189,6 @@ static enum di_err fetch_from_peers(struct text_request *l)
 
 /* ---- downloading ahead ----------------------------------------------------------------------- */
 
-void lookup_drop_texts(struct lookup *c)
-{
-    while (c->text_count > 0)
-        buf_fini(&c->texts[--c->text_count].bytes);
-    free(c->texts);
-    c->texts = NULL;
-    c->text_cap = 0;
-}
-
 static const struct buf *find_stored_text(const struct lookup *c, uint32_t rfc)
 {
     for (size_t i = 0; i < c->text_count; i++)
