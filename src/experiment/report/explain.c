@@ -1,8 +1,10 @@
 /* Explains in prose which arrangement was faster, and why. Pure. */
 #include "page.h"
 
-#include <string.h>
+#include "p2pdi/common/base/minmax.h"
 
+/* Times that differ by at most this percentage are about the same. */
+#define SAME_WITHIN_PERCENT 5
 /* A run that takes longer than this percentage of its bound had bottlenecks besides the links. */
 #define NEAR_BOUND_PERCENT 150
 /* A run that takes less than this percentage of its bound is not attributed to the link rates. */
@@ -14,14 +16,19 @@ static bool is_comparable_to_centralised(const struct experiment *e, enum experi
            e->runs[EXPERIMENT_CENTRALISED] != NULL;
 }
 
-/* Was every run of task a faster than every run of task b, and do their printed times differ? */
+/* Is the difference between the two times at most SAME_WITHIN_PERCENT of the shorter one? */
+static bool are_times_close(int64_t a_us, int64_t b_us)
+{
+    return DI_MAX(a_us, b_us) * 100 <= DI_MIN(a_us, b_us) * (100 + SAME_WITHIN_PERCENT);
+}
+
+/* Was every run of task a faster than every run of task b, and are their medians not close? */
 static bool is_faster(const struct experiment *e, enum experiment_task a, enum experiment_task b)
 {
     struct run_totals fast = run_totals(e, a), slow = run_totals(e, b);
 
     return fast.slowest_repeat_us < slow.fastest_repeat_us &&
-           strcmp(seconds_text_no_unit(fast.slowest_us).s,
-                  seconds_text_no_unit(slow.slowest_us).s) != 0;
+           !are_times_close(fast.slowest_us, slow.slowest_us);
 }
 
 /* Compares a task with the centralised one. */
@@ -46,14 +53,11 @@ static void describe_comparison(struct page *p, const struct experiment *e,
             "%s was slower than the centralised case: it took %s s compared with %s s, or %s "
             "times as long.",
             name, task_time.s, central.s, ratio_text(us, central_us).s);
-    else if (strcmp(task_time.s, central.s) == 0)
-        page_printf(p, "%s and the centralised case were equally fast: both took %s s.", name,
-                    task_time.s);
     else
-        page_printf(p,
-                    "%s was not clearly faster or slower than the centralised case: it took %s s "
-                    "compared with %s s, but the ranges of the repeated runs overlap.",
-                    name, task_time.s, central.s);
+        page_printf(
+            p, "%s was about the same as the centralised case: it took %s s compared with %s s%s.",
+            name, task_time.s, central.s,
+            are_times_close(us, central_us) ? "" : ", but the ranges of the repeated runs overlap");
 }
 
 /* Describes which peers sent how many bytes in a task. */
@@ -217,6 +221,8 @@ void put_verdict(struct page *p, const struct experiment *e)
                     wins < compared ? ", but not in every arrangement" : "");
     else if (losses == compared)
         page_printf(p, "Answer: a single server was faster.");
+    else if (losses == 0)
+        page_printf(p, "Answer: the two approaches were about the same.");
     else
         page_printf(p, "Answer: neither approach was clearly faster.");
     page_paragraph(p);

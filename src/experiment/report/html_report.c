@@ -14,7 +14,7 @@ static const char style[] =
     "h3{font-size:1em;margin:1.2em 0 .3em}\n"
     "p{margin:.6em 0}\n"
     "pre{font:.8em/1.4 ui-monospace,monospace;margin:0 0 .5em;padding:.4em .6em;background:#8882;"
-    "tab-size:3;white-space:pre-wrap;overflow-wrap:anywhere}\n"
+    "tab-size:3;overflow-x:auto}\n"
     ".answer{border-left:3px solid #0072b2;padding-left:.8em}.answer p{margin:.3em 0}\n"
     ".answer p:first-child{font-size:1.2em;font-weight:600}\n"
     "dl{display:flex;margin:0}dt{flex:0 0 7em;opacity:.75}dd{flex:1;margin:0;min-width:0}\n"
@@ -22,15 +22,17 @@ static const char style[] =
     "table{border-collapse:collapse;width:100%;font-variant-numeric:tabular-nums}\n"
     "th,td{padding:.15em .5em;border-bottom:1px solid #8884;vertical-align:top}\n"
     "th{border-color:#888}tr{break-inside:avoid}\n"
-    ".word{text-align:left;overflow-wrap:anywhere;min-width:3.5em}th.word{overflow-wrap:normal}\n"
+    ".word{text-align:left;min-width:3.5em}\n"
     ".number{text-align:right;white-space:nowrap}\n"
     ".legend{font-size:.87em;opacity:.75}\n"
     "svg{display:block;width:100%;height:auto;margin:.8em 0}\n"
     "section{break-inside:avoid}section .title{display:none}\n"
     "@media (prefers-color-scheme:dark){body{color:#e4e4e4;background:#16181c}}\n"
+    "@media (max-width:30rem){section dl{display:block}}\n"
     "@page{size:A4;margin:16mm 18mm}\n"
     "@media print{body{font-size:9.5pt;line-height:1.35;max-width:none;margin:0;padding:0}"
-    ".table{overflow:visible}svg{max-height:200mm}}\n";
+    ".table{overflow:visible}pre{white-space:pre-wrap}pre,td.word{overflow-wrap:anywhere}"
+    "svg{max-height:200mm}}\n";
 
 /* Writes the plot in `svg` without its first line (the XML declaration), and clears `svg`. */
 static void embed_svg(struct buf *out, struct buf *svg)

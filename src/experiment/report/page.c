@@ -123,8 +123,8 @@ void page_legend(struct page *p)
 static void put_message(struct page *p, const char *label, struct slice lines)
 {
     if (p->format == PAGE_HTML) {
-        html_printf(p->out, "<dl><dt>%s</dt><dd><pre>%.*s</pre></dd></dl>\n", label, (int)lines.n,
-                    lines.p);
+        html_printf(p->out, "<dl><dt>%s</dt><dd><pre tabindex=\"0\">%.*s</pre></dd></dl>\n", label,
+                    (int)lines.n, lines.p);
         return;
     }
     buf_printf(p->out, "  %s:\n", label);
@@ -165,7 +165,7 @@ static void put_html_table(struct buf *out, struct slice rows, size_t text_colum
 {
     struct slice cells[CELLS_MAX];
 
-    html_printf(out, "<div class=\"table\"><table>\n<thead>");
+    html_printf(out, "<div class=\"table\" tabindex=\"0\"><table>\n<thead>");
     for (size_t row = 0, count; (count = next_row(&rows, cells)) > 0; row++) {
         const char *tag = row == 0 ? "th" : "td";
 

@@ -53,6 +53,17 @@ void report_text(struct buf *out, const struct experiment *e, bool files)
     page_fini(&p);
 }
 
+void report_brief(struct buf *out, const struct experiment *e)
+{
+    struct page p;
+
+    page_init(&p, out, PAGE_TEXT);
+    page_heading(&p, PAGE_TITLE);
+    put_summary_table(&p, e);
+    put_verdict(&p, e);
+    page_fini(&p);
+}
+
 void report_text_file(struct buf *out, const struct experiment *e)
 {
     struct page p;

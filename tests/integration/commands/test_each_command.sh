@@ -68,9 +68,9 @@ for number in 8609 8610; do becomes "m.rfcs/rfc$number.txt" "source/rfc$number.t
 kill -TERM "${pid[mirror]}"
 ended mirror 143
 expect 0 experiment experiment --peers 2 --files 2
-contains experiment.log ' was faster than ' || has experiment.log ' was slower than '
+has experiment.log ' the centralised case: it took '
 ended demo 0
-contains demo.log ' was faster than ' || has demo.log ' was slower than '
+has demo.log ' the centralised case: it took '
 
 say b quit
 ended b 0

@@ -226,12 +226,13 @@ TEST_HERE(a_slower_task_took_so_many_times_as_long)
 {
     make_small();
     sample.repeat_counts[EXPERIMENT_CENTRALISED] = 0;
-    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
+    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 3990;
     assert_result_says("Distributed (best case) was slower than the centralised case: it took "
-                       "0.00420 s compared with 0.00400 s, or 1.05 times as long.");
-    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4201;
+                       "0.00420 s compared with 0.00399 s, or 1.05 times as long.");
+    sample.runs[EXPERIMENT_CENTRALISED]->peer[1].elapsed_us = 4000;
     assert_result_says(
-        "Distributed (best case) and the centralised case were equally fast: both took 0.00420 s.");
+        "Distributed (best case) was about the same as the centralised case: it took "
+        "0.00420 s compared with 0.00400 s.");
 }
 
 TEST_HERE(a_difference_within_the_range_is_none)
@@ -243,7 +244,8 @@ TEST_HERE(a_difference_within_the_range_is_none)
     assert_result_says("0.00420  0.00400-0.00690");
     assert_result_says("(best case) was faster than the centralised case");
     sample.run_durations_us[EXPERIMENT_BEST][1] = 7100;
-    assert_result_says("(best case) was not clearly faster or slower than the centralised case");
+    assert_result_says("(best case) was about the same as the centralised case: it took 0.00420 s "
+                       "compared with 0.0100 s, but the ranges");
 }
 
 TEST_HERE(the_page_opens_with_question_picture_answer_and_chart)
@@ -280,6 +282,7 @@ TEST_HERE(the_answer_follows_the_times)
         {5000, 2000, 4000, "Answer: peer-to-peer was faster."},
         {5000, 2000, 6000, "Answer: peer-to-peer was faster, but not in every arrangement."},
         {5000, 7000, 6000, "Answer: a single server was faster."},
+        {5000, 4900, 5250, "Answer: the two approaches were about the same."},
         {5000, 5001, 6000, "Answer: neither approach was clearly faster."},
         {0, 2000, 4000, "Answering this question requires results for the centralised case"},
     };

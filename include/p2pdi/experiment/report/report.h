@@ -18,6 +18,9 @@
  */
 void report_text(struct buf *out, const struct experiment *e, bool files);
 
+/* Writes only the table of results and the answer. The experiment must be complete. */
+void report_brief(struct buf *out, const struct experiment *e);
+
 /* Writes the part of the report that a guest shows: the computers, the bounds and the result. */
 void report_guest_summary(struct buf *out, const struct experiment *e);
 

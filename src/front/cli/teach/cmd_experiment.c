@@ -2,6 +2,7 @@
 #include "classroom.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
+#include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/demo.h"
@@ -268,6 +269,39 @@ static enum cli_exit write_report(struct experiment_session *s, const struct exp
     return CLI_EXIT_OK;
 }
 
+/*
+ * Should only the result be printed? A run on several computers is hard to repeat, so its details
+ * are printed unless they are saved.
+ */
+static bool should_print_brief(const struct experiment_session *s, const struct experiment *x)
+{
+    return output_columns() > 0 && !s->events->json && s->events->level != EVENTS_VERBOSE &&
+           (options_text(s->options, OPT_OUT) != NULL || x->computer_count == 0);
+}
+
+/* Prints and saves the report of a complete experiment. */
+static enum cli_exit print_and_save_result(struct experiment_session *s, const struct experiment *x)
+{
+    struct buf out;
+
+    if (!should_print_brief(s, x)) {
+        print_report(s->events, x, false);
+        return write_report(s, x, 0);
+    }
+    buf_init(&out, EVENTS_RESULT_MAX);
+    report_brief(&out, x);
+    events_print_result(s->events, &out);
+    buf_fini(&out);
+    if (options_text(s->options, OPT_OUT) == NULL)
+        events_info(s->events, "use -v to print the full report, or --out DIR to save it");
+
+    const enum cli_exit code = write_report(s, x, 0);
+
+    if (code != CLI_EXIT_OK) /* the measurements would otherwise be lost */
+        print_report(s->events, x, false);
+    return code;
+}
+
 static bool should_offer_fair_repeat(const struct experiment_session *s, const struct experiment *x)
 {
     return experiment_fair_up_bps(x) != 0 && s->fair_up_rate_text[0] == '\0' && !s->events->json &&
@@ -298,10 +332,8 @@ static enum cli_exit run_attempt(struct experiment_session *s, struct experiment
     classroom_format_fair_command(s->options, x);
     if (err == DI_OK || x->lost_computer != 0)
         send_result_to_guests(s, x);
-    if (err == DI_OK) {
-        print_report(s->events, x, false);
-        return signals_exit_or(write_report(s, x, 0));
-    }
+    if (err == DI_OK)
+        return signals_exit_or(print_and_save_result(s, x));
     print_partial_report(s->events, x, false);
     if (err == DI_CANCELLED)
         snprintf(s->why, sizeof(s->why), "the leader interrupted the experiment");

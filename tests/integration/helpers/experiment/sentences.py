@@ -58,21 +58,23 @@ def answer():
     central, wins, losses = RUNS[CENTRAL], 0, 0
     for run in others:
         name, us, central_us = NAMES[run["task"]], run["slowest_us"], central["slowest_us"]
-        times = f"than the centralised case: it took {digits(us)} s compared with {digits(central_us)} s,"
-        if digits(us) == digits(central_us):
-            yield f"{name} and the centralised case were equally fast: both took {digits(us)} s."
+        times = f"the centralised case: it took {digits(us)} s compared with {digits(central_us)} s"
+        if 100 * max(us, central_us) <= 105 * min(us, central_us):
+            yield f"{name} was about the same as {times}."
         elif max(run["repeats_us"]) < min(central["repeats_us"]):
             wins += 1
-            yield f"{name} was faster {times} so it was {digits(central_us, us)} times as fast."
+            yield f"{name} was faster than {times}, so it was {digits(central_us, us)} times as fast."
         elif max(central["repeats_us"]) < min(run["repeats_us"]):
             losses += 1
-            yield f"{name} was slower {times} or {digits(us, central_us)} times as long."
+            yield f"{name} was slower than {times}, or {digits(us, central_us)} times as long."
         else:
-            yield f"{name} was not clearly faster or slower {times} but the ranges of the repeated runs overlap."
+            yield f"{name} was about the same as {times}, but the ranges of the repeated runs overlap."
     if wins:
         yield f"Answer: peer-to-peer was faster{', but not in every arrangement' if wins < len(others) else ''}."
     elif losses == len(others):
         yield "Answer: a single server was faster."
+    elif not losses:
+        yield "Answer: the two approaches were about the same."
     else:
         yield "Answer: neither approach was clearly faster."
     if not UP:
@@ -165,7 +167,7 @@ def recording():
 
 
 def check_messages():
-    messages = [html.unescape(text) for text in re.findall("<pre>(.*?)</pre>", PAGE, re.S)]
+    messages = [html.unescape(text) for text in re.findall("<pre[^>]*>(.*?)</pre>", PAGE, re.S)]
     exchanges = [("REGISTER ", "Cookie: ****\nPeer: "), ("PQUERY ", f"Active-Peers: {PEERS}\n"),
                  ("KEEP-ALIVE ", "Nonce: "), ("GET RFC-Index ", "\n\nRFC\tTitle\t"), ("GET RFC ", "SHA-256: "),
                  ("LEAVE ", "OK\nContent-Length: 0\n")]
