@@ -226,6 +226,9 @@ static bool child_found(void *library, struct tui_search_status *out)
     out->results.count = sizeof(hits) / sizeof(hits[0]);
     out->results.query = answers.query;
     out->is_done = true;
+    snprintf(out->warnings, sizeof(out->warnings), "%s",
+             strcmp(answers.query.typed_text, "gaps") == 0 ? "one peer is late\none is busy\n"
+                                                           : "");
     answers.has_hits = false;
     return true;
 }

@@ -19,6 +19,8 @@ enum model_scene {
     SCENE_PEER,           /* transfers under way */
     SCENE_IDLE,           /* the same, all done a minute ago */
     SCENE_SENDING,        /* as SCENE_IDLE, but others download */
+    SCENE_SENT,           /* as SCENE_SENDING, but the uploads have just ended */
+    SCENE_ONLY_SENDS,     /* as SCENE_SENDING, but without downloads */
     SCENE_EMPTY,          /* no other peers */
     SCENE_ONLY_DOWNLOADS, /* as SCENE_IDLE, but not registered */
     SCENE_HOSTILE,        /* titles that could break the screen */
@@ -27,9 +29,10 @@ enum model_scene {
     SCENE_LARGE,          /* as SCENE_PEER; the last three RFCs have 100 MB and a byte */
     SCENE_PAUSED,         /* as SCENE_PEER, but paused, and each download is back in the queue */
     SCENE_CANCELLED,      /* a run of 63 s with 27 cancelled downloads; a companion is uploaded */
-    SCENE_EXPIRED,     /* as SCENE_PEER, but the server is down and the registration has expired */
-    SCENE_HOLDER_BACK, /* as SCENE_PEER; peer 7 is sending, but its last index query has failed */
-    SCENE_OUTSIDE,     /* the public view of a remote peer that knows nothing */
+    SCENE_EXPIRED,      /* as SCENE_PEER, but the server is down and the registration has expired */
+    SCENE_HOLDER_BACK,  /* as SCENE_PEER; peer 7 is sending, but its last index query has failed */
+    SCENE_OUTSIDE,      /* the public view of a remote peer that knows nothing */
+    SCENE_OUTSIDE_MUCH, /* the public view of SCENE_PEER */
     SCENE_RS,
     SCENE_RS_MANY,  /* 100,000 records */
     SCENE_DEMO,     /* 30 peers, the second of three runs */

@@ -66,6 +66,12 @@ static void add_peer(struct snap_builder *b, uint32_t id, int64_t now_us)
         .down_bps = id == 7 ? 3100000 : 0,
         .sent_bytes = id == 9 ? 4200000 : 0,
         .up_bps = id == 15 ? 72000 : 0,
+        .download_count = id == 7   ? 36
+                          : id == 9 ? 18
+                                    : 0,
+        .download_time_us = id == 7   ? 1178100
+                            : id == 9 ? 579600
+                                      : 0,
         .downloading_rfc = id == 7 ? 8628 : 0,
     };
 }
@@ -157,8 +163,8 @@ static void fill_peer(struct snap_builder *b, enum model_scene scene, int64_t no
     static const uint32_t ids[] = {7, 9, 12, 15, 21, 33, 34, 35};
     struct snap_peer_status *s = &b->content.peer;
     bool moved = scene == SCENE_MOVED, only_downloads = scene == SCENE_ONLY_DOWNLOADS;
-    bool done =
-        scene == SCENE_IDLE || scene == SCENE_SENDING || only_downloads || scene == SCENE_CANCELLED;
+    bool done = scene == SCENE_IDLE || scene == SCENE_SENDING || scene == SCENE_SENT ||
+                scene == SCENE_ONLY_SENDS || only_downloads || scene == SCENE_CANCELLED;
 
     *s = (struct snap_peer_status){
         .peer_id = scene == SCENE_EMPTY || only_downloads ? 0 : 12,
@@ -239,7 +245,7 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
 {
     struct snap_peer_status *s = &c->peer;
 
-    s->is_remote_view = scene == SCENE_OUTSIDE;
+    s->is_remote_view = scene == SCENE_OUTSIDE || scene == SCENE_OUTSIDE_MUCH;
     if (scene == SCENE_PAUSED) {
         pause_downloads(c);
     } else if (scene == SCENE_CANCELLED) {
@@ -250,6 +256,12 @@ static void vary_peer(struct snap_content *c, enum model_scene scene)
         u->rfc = 0;
         s->job_cancelled_count = 27;
         s->job_start_us = s->job_end_us - 63 * CLOCK_US_PER_S;
+    } else if (scene == SCENE_SENT) {
+        for (size_t i = 0; i < c->uploads.count; i++)
+            ((struct snap_upload *)rows_edit(&c->uploads, i))->bps = 0;
+    } else if (scene == SCENE_ONLY_SENDS) {
+        rows_clear(&c->transfers);
+        s->done_count = 0;
     } else if (scene == SCENE_HOLDER_BACK) {
         ((struct snap_peer *)rows_edit(&c->peers, 0))->has_failed = true;
     } else if (scene == SCENE_EXPIRED) {

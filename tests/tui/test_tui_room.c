@@ -3,6 +3,7 @@
 
 #include "../../src/ui/tui/layout.h"
 #include "../../src/ui/tui/views.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/ui/widget/grid.h"
 
 #define FRAME_AND_TITLES 3
@@ -30,15 +31,15 @@ TEST(all_peers_and_their_timers_fit_beside_a_long_queue)
     }
 }
 
-TEST(a_server_shows_its_requests_if_that_hides_no_peer)
+TEST(a_server_shows_three_requests_however_many_peers_it_knows)
 {
     struct layout l;
 
     for (int peers = 0; peers <= 12; peers++) {
         layout_rs(&l, 24, 80,
                   &(struct layout_params){.focus = PANE_PEERS, .peer_count = (size_t)peers});
-        assert_true(l.pane[PANE_PEERS].h >= peers + FRAME_AND_TITLES);
-        assert_int_equal(l.pane[PANE_REQUESTS].h > 0, peers <= 7);
+        assert_true(l.pane[PANE_PEERS].h >= DI_MIN(peers, 6) + FRAME_AND_TITLES);
+        assert_true(l.pane[PANE_REQUESTS].h >= 3 + FRAME_AND_TITLES);
     }
 }
 

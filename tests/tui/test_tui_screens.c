@@ -81,6 +81,7 @@ static const struct vt_step the_plot_has_the_count_and_the_time_of_the_table[] =
     {0, "3z", SHOWS, "54 of 54 done · 2.7 MB in 2.00s"},
     {0, NULL, SHOWS, " 54 documents"},
     {0, NULL, SHOWS, "│2.00s│"},
+    {0, "5", DRAWS, "the plot alone"},
     {0}};
 
 static const struct vt_step a_download_that_waits_says_why[] = {

@@ -96,7 +96,62 @@ static const struct vt_step meters_and_curves_need_no_utf8[] = {
 static const struct vt_step the_demo_explains_the_server_in_full[] = {
     {0, NULL, SHOWS, "RS  tracks 30 peers; no files "}, {0}};
 
+static const struct vt_step each_peer_has_its_files_and_their_time[] = {
+    {0, NULL, SHOWS, "thinkpad      60     36 1.1781s"}, {0, NULL, SHOWS, "18 0.5796s"}, {0}};
+
+static const struct vt_step finished_uploads_give_way_to_downloads[] = {
+    {0, NULL, SHOWS, "2 uploading 54 done"},
+    {0, NULL, HIDES, "to peer 33"},
+    {SCENE_IS(SCENE_SENT), NULL, SHOWS, "   8635 Algorithm"},
+    {0, NULL, HIDES, "to peer"},
+    {0}};
+
+static const struct vt_step a_holder_shows_its_uploads_under_a_heading[] = {
+    {0, NULL, SHOWS, "Transfers  2 uploading 0 done"},
+    {0, NULL, SHOWS, " rfc uploads "},
+    {0, NULL, SHOWS, "to peer 33"},
+    {0, NULL, HIDES, "no downloads yet"},
+    {0}};
+
+static const struct vt_step a_peer_that_does_not_respond_is_not_called_reachable[] = {
+    {0, NULL, SHOWS, "1:53:48 -      error"}, {0}};
+
+static const struct vt_step a_filter_without_matches_downloads_nothing[] = {
+    {0, "\\7777" ENTER "D", SHOWS, "no RFC matches"}, {0}};
+
+static const struct vt_step a_public_view_shows_no_peer_ids[] = {
+    {0, NULL, SHOWS, "held by thinkpad 192.168.1.47:40007"},
+    {0, NULL, SHOWS, "2 peers"},
+    {0, NULL, HIDES, "peer 7"},
+    {0, NULL, HIDES, " 7 192.168.1.47"},
+    {0}};
+
+#define TEN "0123456789"
+#define LONGEST_PATTERN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN TEN "abcdefg"
+
+static const struct vt_step an_overlong_pattern_is_refused[] = {
+    {0, "\\" LONGEST_PATTERN "h" ENTER, SHOWS, "shorten it to 127 bytes"},
+    {0, BACKSPACE ENTER "D", SHOWS, "no RFC matches"},
+    {0, "/" LONGEST_PATTERN "h" ENTER, SHOWS, "shorten it to 127 bytes"},
+    {0, BACKSPACE ENTER, SHOWS, "not found:"},
+    {0, ":index " LONGEST_PATTERN "h" ENTER, SHOWS, "longer than 127 bytes"},
+    {0}};
+
+static const struct vt_step a_search_shows_its_warnings[] = {
+    {0, "fgaps" ENTER, SHOWS, "one peer is late"},
+    {0, NULL, SHOWS, "one is busy"},
+    {0, NULL, SHOWS, "Pigeon Post"},
+    {0}};
+
 static const struct vt_play plays[] = {
+    PLAY(each_peer_has_its_files_and_their_time, SCENE_IDLE, 24, 80),
+    PLAY(finished_uploads_give_way_to_downloads, SCENE_SENDING, 24, 80),
+    PLAY(a_holder_shows_its_uploads_under_a_heading, SCENE_ONLY_SENDS, 24, 80),
+    PLAY(a_peer_that_does_not_respond_is_not_called_reachable, SCENE_IDLE, 48, 160),
+    PLAY(a_filter_without_matches_downloads_nothing, SCENE_IDLE, 24, 80),
+    PLAY(a_public_view_shows_no_peer_ids, SCENE_OUTSIDE_MUCH, 24, 80),
+    PLAY(an_overlong_pattern_is_refused, SCENE_IDLE, 24, 80),
+    PLAY(a_search_shows_its_warnings, SCENE_IDLE, 24, 80),
     PLAY(the_summary_counts_cancelled_downloads, SCENE_CANCELLED, 24, 80),
     PLAY(an_upload_names_its_rfcs_and_the_companion, SCENE_CANCELLED, 24, 80),
     PLAY(a_long_message_leaves_the_summary_visible, SCENE_PEER, 24, 60),
@@ -154,6 +209,24 @@ TEST(the_keys_in_the_key_bar_are_bold_without_colours)
     for (int x = 0; x < (int)strlen("[r]egister"); x++)
         assert_int_equal(vt_cell(&v, 23, x).attrs.bold, x == 1);
     vt_stop(&v);
+}
+
+TEST(a_column_shows_every_duration_in_seconds)
+{
+    static const struct {
+        int64_t us;
+        const char *text;
+    } cases[] = {{300, "0.0003s"},
+                 {1650000, "1.6500s"},
+                 {9999999, "10.000s"},
+                 {163020000, "163.02s"},
+                 {36000000000, "36000s"}};
+    char text[TEXT_HUMAN_SIZE];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        format_seconds(text, cases[i].us, 4);
+        assert_string_equal(text, cases[i].text);
+    }
 }
 
 TEST(every_duration_has_a_unit)

@@ -153,16 +153,26 @@ static void on_waiting(void *arg, const char *sentence)
 static void format_search_note(const struct lookup_gaps *gaps, struct tui_search_status *f)
 {
     const char *note = gaps->has_asked_peers ? "" : "local library only";
-    if (gaps->warning_count > 0)
-        note = gaps->warnings[0];
-    else if (!f->results.has_searched)
+    if (!f->results.has_searched && gaps->warning_count == 0)
         note = "no RFCs are indexed";
-    (void)snprintf(f->note, sizeof f->note, "%s", note);
-    if (gaps->warning_count == 1 && gaps->old_index_date[0] != '\0')
+    if (gaps->old_index_date[0] != '\0')
         (void)snprintf(f->note, sizeof f->note, "status as of %s", gaps->old_index_date);
-    else if (gaps->warning_count == 0 && gaps->is_standing_unknown)
-        (void)snprintf(f->note, sizeof f->note, "%.64s%sresults " RFC_UNKNOWN_BRIEF, note,
+    else if (gaps->is_standing_unknown)
+        (void)snprintf(f->note, sizeof f->note, "%s%sresults " RFC_UNKNOWN_BRIEF, note,
                        *note != '\0' ? "; " : "");
+    else
+        (void)snprintf(f->note, sizeof f->note, "%s", note);
+}
+
+/* Copies the warnings that fit, except the one about an old index, which the note covers. */
+static void format_search_warnings(const struct lookup_gaps *gaps, struct tui_search_status *f)
+{
+    size_t n = 0;
+    for (size_t i = 0; i < gaps->warning_count && n + LOOKUP_SENTENCE_SIZE < sizeof f->warnings;
+         i++)
+        if (gaps->old_index_date[0] == '\0' || i != gaps->old_index_warning_at)
+            n += (size_t)snprintf(f->warnings + n, sizeof f->warnings - n, "%s\n",
+                                  gaps->warnings[i]);
 }
 
 /*
@@ -200,10 +210,12 @@ static void run_full_text_search(struct search_worker *l, const struct search_qu
         f.results = (struct search_results){0};
         err = lookup_search(c, &request, &f.results, &gaps);
     }
-    if (err == DI_OK)
+    if (err == DI_OK) {
         format_search_note(&gaps, &f);
-    else
+        format_search_warnings(&gaps, &f);
+    } else {
         (void)snprintf(f.note, sizeof f.note, "the search failed: %s", di_err_text(err));
+    }
     lookup_free(c);
     publish_status(l, &f);
 }

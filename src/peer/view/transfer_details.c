@@ -1,6 +1,6 @@
 /*
  * Joins the table of downloads with the index and the peers: fills in titles and senders' names,
- * and credits each sender with its bytes. Dashboard thread, under the view's lock.
+ * and credits each sender with its bytes, documents and time. Dashboard thread, under the view's lock.
  */
 #include "view_impl.h"
 
@@ -15,6 +15,18 @@ static void credit_bytes_locked(struct peer_view *v, struct transfer_entry *p,
         v->text_bytes_since_sample += old->received_bytes - p->counted_text_bytes;
     p->counted_wire_bytes = old->wire_bytes;
     p->counted_text_bytes = old->received_bytes;
+}
+
+/* Adds p's download to the totals of its sender h, once it is done. */
+static void credit_download_locked(const struct peer_view *v, struct transfer_entry *p,
+                                   struct holder_stats *h)
+{
+    const struct snap_transfer *t = view_transfer_row(v, p);
+    if (t->state != SNAP_TRANSFER_DONE || t->end_us == p->counted_end_us)
+        return;
+    p->counted_end_us = t->end_us;
+    h->download_count++;
+    h->download_time_us += t->elapsed_us;
 }
 
 /* Copies a missing title and size from the index into p's row of transfers. */
@@ -58,8 +70,10 @@ static void fill_details_locked(struct peer_view *v, struct transfer_entry *p)
         h = view_get_holder(v, from);
     credit_bytes_locked(v, p, h);
     fill_title_locked(v, p);
-    if (h != NULL)
-        fill_holder_locked(v, p, h);
+    if (h == NULL)
+        return;
+    credit_download_locked(v, p, h);
+    fill_holder_locked(v, p, h);
 }
 
 void view_fill_transfer_details_locked(struct peer_view *v)

@@ -39,7 +39,8 @@ struct app {
     char *commands_to_confirm;   /* awaiting confirmation, one per line; NULL: quit */
     char confirmed_message[128]; /* shown when the confirmed commands start */
     bool can_undo;               /* the last key cancelled downloads, so `d` restores them */
-    char previous_text[128];     /* the search or filter to restore if the prompt is cancelled */
+    /* The search or filter to restore if the prompt is cancelled. */
+    char previous_text[PROMPT_PATTERN_SIZE];
     unsigned previous_term_mask; /* the reader's search term before the prompt was opened */
     size_t previous_position; /* the position in the table or text before the prompt was opened */
 

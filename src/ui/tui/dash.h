@@ -15,6 +15,7 @@ struct dash {
     enum pane focus;
     enum pane last_valid_focus; /* the focus as of the last dash_validate_focus */
     bool is_zoomed;             /* only the focused pane is shown */
+    bool is_plot_zoomed;        /* the plot covers all panes, until the next key for them */
     struct curves curves;       /* the download curves; not used for the RS */
 };
 

@@ -269,9 +269,12 @@ void hits_draw(struct search_page *h, struct rect area, const struct draw_contex
 {
     const struct tui_search_status *f = &h->status;
     const struct rect footer = {area.y + area.h - 1, area.x, 1, area.w};
+    const int warning_rows = DI_MIN(text_wrapped_line_count(f->warnings, area.w), area.h / 4);
     int y = area.y + 2;
 
-    h->body = (struct rect){y, area.x, area.h - 3, area.w};
+    h->body = (struct rect){y, area.x, area.h - 3 - warning_rows, area.w};
+    draw_wrapped((struct rect){footer.y - warning_rows, area.x, warning_rows, area.w}, STYLE_BUSY,
+                 f->warnings, 0);
     if (h->cursor < h->top)
         h->top = h->cursor;
     while (h->cursor >= h->top + count_fitting_hits(h, h->top))

@@ -24,7 +24,8 @@
 #define INDEX_LINES 4  /* minimum for the RFC index: its headings and three rows */
 #define TIMER_LINES 12 /* the headings, ten downloads and a line of uploads */
 #define RATES_ROWS 6
-#define REQUEST_ROWS 5 /* the frame, the headings and two requests */
+#define REQUEST_ROWS 6 /* the frame, the headings and three requests */
+#define PEER_ROWS 5    /* the frame, the headings and two peers */
 
 static struct rect rect_cut_bottom(struct rect *from, int h)
 {
@@ -104,8 +105,9 @@ static void place_tables(struct layout *l, struct rect area, const struct layout
     const int wanted = DI_MAX((lines - peers) * 3 / 5, TIMER_LINES);
     const int transfers = DI_MIN(wanted, lines - peers - INDEX_LINES);
     const int share[TABLE_COUNT] = {peers, lines - peers - transfers, transfers};
+    const size_t upload_headings = n->download_count > 0 && n->upload_count > 0 ? 1 : 0;
     const size_t rows[TABLE_COUNT] = {n->peer_count > 0 ? n->peer_count : 2, n->rfc_count + 2,
-                                      n->download_count + n->upload_count};
+                                      n->download_count + upload_headings + n->upload_count};
     const enum pane spare_order[] = {n->focus < TABLE_COUNT ? n->focus : PANE_INDEX, PANE_TRANSFERS,
                                      PANE_INDEX, PANE_PEERS};
     int h[TABLE_COUNT], spare = lines;
@@ -149,6 +151,11 @@ void layout_peer(struct layout *l, int rows, int cols, const struct layout_param
 
     if (rows >= LOAD_LINE_MIN_ROWS)
         l->load_line = rect_cut_top(&body, 1);
+    if (n->is_plot_zoomed) {
+        l->pane[PANE_PLOT] = body;
+        l->is_single_pane = true;
+        return;
+    }
     if (n->is_zoomed || is_small || log_needs_screen) {
         place_single_pane(l, body, n);
         return;
@@ -188,8 +195,8 @@ void layout_rs(struct layout *l, int rows, int cols, const struct layout_params 
 
     if (log || n->focus == PANE_REQUESTS)
         l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, usual);
-    else if (spare >= REQUEST_ROWS) /* use lines that the peer table leaves free */
-        l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, DI_MIN(spare, usual));
+    else if (body.h >= PEER_ROWS + RATES_ROWS + REQUEST_ROWS)
+        l->pane[PANE_REQUESTS] = rect_cut_bottom(&body, clamp(spare, REQUEST_ROWS, usual));
     l->pane[PANE_RATES] = rect_cut_bottom(&body, RATES_ROWS);
     l->pane[PANE_PEERS] = body;
 }

@@ -34,13 +34,14 @@ struct layout {
     struct rect message;          /* the rows reserved by layout_params.message_rows */
     bool has_frames;              /* there is room for frames and titles */
     bool has_shared_borders;      /* panes 2 and 3 share their top border with the pane above */
-    bool is_single_pane;          /* only the focused pane is shown */
+    bool is_single_pane;          /* only the focused pane or the plot is shown */
 };
 
 /* The inputs of a layout, other than the terminal size. */
 struct layout_params {
     enum pane focus;
-    bool is_zoomed; /* the user wants only the focused pane */
+    bool is_zoomed;      /* the user wants only the focused pane */
+    bool is_plot_zoomed; /* the user wants only a peer's plot */
     bool is_downloading;
     size_t peer_count, rfc_count, download_count,
         upload_count; /* the number of rows in each table */

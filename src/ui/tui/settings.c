@@ -79,9 +79,7 @@ static void apply_sort_order(struct grid *t, const char *value)
 
         if (strlen(name) != n || strncmp(name, value, n) != 0)
             continue;
-        t->criteria.sort_column = i < t->type->column_count ? i : COLUMN_NONE;
-        t->criteria.is_reversed = reverse;
-        t->is_order_stale = true;
+        grid_set_sort(t, i < t->type->column_count ? i : COLUMN_NONE, reverse);
         return;
     }
 }

@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -170,7 +171,8 @@ static void format_time_cell(const struct draw_context *m, const void *row, char
 {
     const struct snap_upload *u = row;
 
-    format_duration(out, (u->bps > 0 ? m->now_us : u->last_sent_us) - u->start_us);
+    /* The start is an estimate, so more decimals would be meaningless. */
+    format_seconds(out, (u->bps > 0 ? m->now_us : u->last_sent_us) - u->start_us, 1);
 }
 
 static unsigned upload_style(const void *row)
@@ -185,21 +187,27 @@ static void format_empty_cell(const struct draw_context *m, const void *row, cha
     out[0] = '\0';
 }
 
-/* The upload columns, matched by title to the download columns. Unmatched columns stay empty. */
-static const struct column upload_cells[] = {
-    {"rfc", .format = format_rfc_cell},      {"title", .format = format_title_cell},
-    {"progress", .draw = draw_client},       {"size", FIELD(BYTES, snap_upload, sent_bytes)},
-    {"rate", FIELD(RATE, snap_upload, bps)}, {"time", .format = format_time_cell},
+/* The upload columns, each below a download column. The remaining columns stay empty. */
+static const struct {
+    const char *above;
+    struct column column;
+} upload_cells[] = {
+    {"rfc", {"rfc", .format = format_rfc_cell}},
+    {"title", {"uploads", .format = format_title_cell}},
+    {"progress", {"receiver", .draw = draw_client}},
+    {"size", {"sent", FIELD(BYTES, snap_upload, sent_bytes)}},
+    {"rate", {"rate", FIELD(RATE, snap_upload, bps)}},
+    {"time", {"time", .format = format_time_cell}},
 };
 
 /* Returns the upload column that lines up with the download column `above`. */
 static struct column matching_upload_column(const struct column *above)
 {
-    struct column c = {above->title, .format = format_empty_cell};
+    struct column c = {"", .format = format_empty_cell};
 
     for (size_t i = 0; i < sizeof(upload_cells) / sizeof(upload_cells[0]); i++)
-        if (strcmp(upload_cells[i].title, above->title) == 0)
-            c = upload_cells[i];
+        if (strcmp(upload_cells[i].above, above->title) == 0)
+            c = upload_cells[i].column;
     c.width = above->width;
     c.max_width = above->max_width;
     c.priority = above->priority;
@@ -208,37 +216,32 @@ static struct column matching_upload_column(const struct column *above)
     return c;
 }
 
-/* Draws as many uploads as fit, with the same horizontal scroll offset as the downloads. */
-static void draw_upload_rows(struct rect r, int shift, const struct draw_context *m)
+static bool is_running(const void *row, uint64_t peer)
 {
-    struct column columns[COLUMNS_MAX];
-    const struct table_type uploads = {.columns = columns,
-                                       .column_count = view_transfers.column_count,
-                                       .default_sort_column = COLUMN_NONE,
-                                       .empty_hint = "",
-                                       .hides_headings = true,
-                                       .row_style = upload_style};
-    struct grid t;
-
-    for (size_t i = 0; i < uploads.column_count; i++)
-        columns[i] = matching_upload_column(&view_transfers.columns[i]);
-    grid_init(&t, &uploads);
-    t.column_offset = shift;
-    grid_update(&t, &m->content->uploads, m->now_us);
-    grid_draw(&t, r, false, m);
-    grid_fini(&t);
+    (void)peer;
+    return ((const struct snap_upload *)row)->bps > 0;
 }
 
-/* Summarises the uploads from `first` on in one line. */
-static void draw_hidden_uploads(struct rect line, const struct rows *rows, size_t first)
+size_t transfer_totals_count_running_uploads(const struct rows *uploads)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < uploads->count; i++)
+        if (is_running(rows_at(uploads, i), 0))
+            count++;
+    return count;
+}
+
+/* Summarises the uploads from position `first` on in one line. */
+static void draw_hidden_uploads(struct rect line, const struct grid *t, size_t first)
 {
     struct fitted_line p = {0};
     char name[CELL_SIZE];
 
-    fitted_line_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up, rows->count - first,
-                    first > 0 ? "more" : "uploads");
-    for (size_t i = first; i < rows->count; i++) {
-        const struct snap_upload *u = rows_at(rows, i);
+    fitted_line_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up,
+                    t->shown_count - first, first > 0 ? "more" : "uploads");
+    for (size_t i = first; i < t->shown_count; i++) {
+        const struct snap_upload *u = grid_get_row(t, i);
 
         format_peer_label(u->peer_id, NULL, &u->addr, line.w, name);
         if (u->rfc != 0)
@@ -249,35 +252,71 @@ static void draw_hidden_uploads(struct rect line, const struct rows *rows, size_
     fitted_line_draw(&p, line, 2);
 }
 
-struct rect transfer_totals_draw_uploads(struct rect r, bool focused, int shift,
-                                         const struct draw_context *m)
+/*
+ * Draws the uploads in the columns of `downloads`, with headings if there is a spare line. If not
+ * all uploads fit, the last line summarises the rest.
+ */
+static void draw_upload_rows(struct rect r, const struct grid *downloads, bool only_running,
+                             const struct draw_context *m)
 {
-    const struct snap_content *c = m->content;
-    const int count = (int)c->uploads.count;
+    struct column columns[COLUMNS_MAX];
+    struct table_type uploads = {.columns = columns,
+                                 .column_count = view_transfers.column_count,
+                                 .default_sort_column = COLUMN_NONE,
+                                 .empty_hint = "",
+                                 .min_rows_for_headings = r.h,
+                                 .matches_peer = only_running ? is_running : NULL,
+                                 .row_style = upload_style};
+    struct grid t;
+
+    for (size_t i = 0; i < uploads.column_count; i++)
+        columns[i] = matching_upload_column(&view_transfers.columns[i]);
+    if (downloads->pinned_column != COLUMN_NONE)
+        columns[downloads->pinned_column].priority = INT_MAX;
+    grid_init(&t, &uploads);
+    t.column_offset = downloads->column_offset;
+    grid_update(&t, &m->content->uploads, m->now_us);
+    if (t.shown_count > (size_t)r.h) {
+        r.h--;
+        draw_hidden_uploads((struct rect){r.y + r.h, r.x, 1, r.w}, &t, (size_t)r.h);
+    }
+    grid_draw(&t, r, false, m);
+    grid_fini(&t);
+}
+
+/* Returns how many of h lines the downloads keep, however many uploads are running. */
+static int lines_kept_for_downloads(const struct snap_peer_status *s, int h, bool focused)
+{
     /*
      * Reserve a line for each busy downloader, even between documents, so that the uploads do not
      * jump around.
      */
-    const int timers = (int)DI_MAX(c->peer.active_count, (size_t)c->peer.load.downloaders_busy);
-    int download_rows = (r.h + DOWNLOAD_ROWS) / 2;
+    const int timers = (int)DI_MAX(s->active_count, (size_t)s->load.downloaders_busy);
 
-    if (download_rows <= timers) /* the headings need a line, too */
-        download_rows = DI_MAX(download_rows, DI_MIN(timers + 1, r.h - 1));
-    if (!focused && c->peer.active_count + c->peer.queued_count == 0)
-        download_rows = 1;
-    if (c->transfers.count < (size_t)download_rows)
-        download_rows = (int)c->transfers.count;
+    if (!focused && s->active_count + s->queued_count == 0)
+        return 1;
+    return DI_MAX((h + DOWNLOAD_ROWS) / 2, DI_MIN(timers + 1, h - 1)); /* 1 for the headings */
+}
 
-    const int h = DI_MIN(count, r.h - download_rows);
-    /* If not all uploads fit, the last line summarises the rest. */
-    const int listed = h < count ? h - 1 : h;
+struct rect transfer_totals_draw_uploads(struct rect r, const struct grid *downloads, bool focused,
+                                         const struct draw_context *m)
+{
+    const struct snap_content *c = m->content;
+    const int count = (int)c->uploads.count, download_count = (int)c->transfers.count;
+    const int running = (int)transfer_totals_count_running_uploads(&c->uploads);
+    const int kept = DI_MIN(lines_kept_for_downloads(&c->peer, r.h, focused), download_count);
+    /* Finished uploads get only the lines that the downloads and their headings leave free. */
+    const int spare = download_count > 0 ? r.h - download_count - 1 : r.h;
+    const bool only_running = spare < count && running > 0;
+    int h = DI_MIN(count + 1, spare);
 
-    if (h <= 0)
+    if (only_running)
+        h = DI_MIN(running + 1, r.h - kept);
+    if (count == 0 || h <= 0)
         return r;
+    if (download_count == 0) /* the uploads replace the hint about the first download */
+        h = r.h;
     r.h -= h;
-    draw_upload_rows((struct rect){r.y + r.h, r.x, listed, r.w}, shift, m);
-    if (listed < count)
-        draw_hidden_uploads((struct rect){r.y + r.h + listed, r.x, 1, r.w}, &c->uploads,
-                            (size_t)listed);
+    draw_upload_rows((struct rect){r.y + r.h, r.x, h, r.w}, downloads, only_running, m);
     return r;
 }

@@ -2,14 +2,13 @@
 #ifndef P2PDI_TUI_TRANSFER_TOTALS_H
 #define P2PDI_TUI_TRANSFER_TOTALS_H
 
-#include "p2pdi/ui/widget/column.h"
+#include "p2pdi/ui/widget/grid.h"
 
-/*
- * Draws the uploads at the bottom of `r`, and returns the area left for the downloads. `shift` is
- * the horizontal scroll offset of the downloads' table, in columns.
- */
-struct rect transfer_totals_draw_uploads(struct rect r, bool focused, int shift,
+/* Draws the uploads at the bottom of `r`, and returns the area left for the table `downloads`. */
+struct rect transfer_totals_draw_uploads(struct rect r, const struct grid *downloads, bool focused,
                                          const struct draw_context *m);
+/* Counts the uploads that have sent data in the last second. */
+size_t transfer_totals_count_running_uploads(const struct rows *uploads);
 
 /* Draws the summary line of all downloads, which may overlay a frame's border. */
 void transfer_totals_draw_summary(struct rect line, const struct draw_context *m);

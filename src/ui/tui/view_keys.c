@@ -65,6 +65,8 @@ const char *view_keys_describe(const void *arg, const struct key_binding *key)
     if ((action == KEY_DO_FIND && a->cfg->start_search == NULL) ||
         (action == KEY_DO_SERVER && a->cfg->show_server == NULL))
         return NULL;
+    if (action == KEY_DO_PLOT && !runs_commands)
+        return NULL;
     if (action >= KEY_DO_PANE_1 && action <= KEY_DO_PANE_4 &&
         !dash_has_pane(&a->dash, (enum pane)(action - KEY_DO_PANE_1), &a->draw_ctx))
         return NULL;

@@ -37,6 +37,7 @@ static const struct legend_entry signs[] = {
     {"I", 0, "informational message"},
     {"M", 0, "request sent (->) or received (<-), and its response"},
     {"D", 0, "debug message (shown with --verbose)"},
+    {"polls", 0, POLLS_LEGEND},
     {0}};
 
 const struct table_type view_log = {

@@ -4,6 +4,10 @@
 
 #include "p2pdi/ui/widget/column.h"
 
+#define TIMER_DECIMALS 4 /* on a LAN, an RFC can arrive in less than a millisecond */
+/* The legend's entry for "542 polls hidden". */
+#define POLLS_LEGEND "automatic requests for new peers and RFCs, which are counted but not listed"
+
 extern const struct table_type view_peers, view_index, view_transfers; /* a peer's tables */
 extern const struct table_type view_records, view_requests;            /* the RS's tables */
 extern const struct table_type view_library; /* the list of RFCs when no peer is running */

@@ -32,6 +32,14 @@ void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
         text_format_duration_us(DI_MIN(us, 59990 * CLOCK_US_PER_MS), out);
 }
 
+void format_seconds(char out[TEXT_HUMAN_SIZE], int64_t us, int decimals)
+{
+    const double s = (double)DI_MAX(us, 0) / CLOCK_US_PER_S;
+
+    while (snprintf(out, TEXT_HUMAN_SIZE, "%.*fs", decimals, s) > SECONDS_CELLS && decimals > 0)
+        decimals--;
+}
+
 void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
 {
     /* In a public view, the hint is an explanation rather than advice. */
@@ -246,12 +254,13 @@ static void distribute_spare_width(const struct table_type *type, int rest, int 
     }
 }
 
-bool column_is_unused(const struct column *c)
+bool column_is_unused(const struct column *c, const struct rows *rows)
 {
-    return c->is_unused != NULL && c->is_unused();
+    return c->is_unused != NULL && c->is_unused(rows);
 }
 
-bool columns_fit(const struct table_type *type, int shift, int w, int widths[COLUMNS_MAX])
+bool columns_fit(const struct table_type *type, const struct rows *rows, int shift, size_t pinned,
+                 int w, int widths[COLUMNS_MAX])
 {
     const struct column *columns = type->columns;
     int needed = -1; /* start at -1: there is no gap after the last column */
@@ -262,7 +271,7 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
         const bool is_scrolled_away = c > 0 && (int)c <= shift;
 
         widths[c] = columns[c].width;
-        if (is_scrolled_away || column_is_unused(&columns[c]))
+        if (c != pinned && (is_scrolled_away || column_is_unused(&columns[c], rows)))
             widths[c] = 0;
         if (widths[c] > 0) {
             needed += widths[c] + 1;
@@ -270,11 +279,11 @@ bool columns_fit(const struct table_type *type, int shift, int w, int widths[COL
         }
     }
     for (; needed > w && shown > 1; shown--) {
-        size_t worst = 0;
+        size_t worst = COLUMN_NONE;
 
-        for (size_t c = 1; c < type->column_count; c++)
-            if (widths[c] > 0 &&
-                (widths[worst] == 0 || columns[c].priority < columns[worst].priority))
+        for (size_t c = 0; c < type->column_count; c++)
+            if (widths[c] > 0 && c != pinned &&
+                (worst == COLUMN_NONE || columns[c].priority < columns[worst].priority))
                 worst = c;
         needed -= widths[worst] + 1;
         widths[worst] = 0;

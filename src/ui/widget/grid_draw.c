@@ -198,7 +198,8 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_co
         terminal_set_cursor(first, r.x);
     if (r.h < 1 || r.w < 1 || t->rows == NULL)
         return;
-    t->has_hidden_columns = columns_fit(t->type, t->column_offset, r.w - 1, t->column_widths);
+    t->has_hidden_columns = columns_fit(t->type, t->rows, t->column_offset, t->pinned_column,
+                                        r.w - 1, t->column_widths);
     if (grid_has_headings(t, r))
         draw_headings(t, r.y, r.x + 1, t->column_widths);
     if (t->shown_count == 0)

@@ -20,7 +20,11 @@ static inline uint64_t grid_row_id(const struct grid *t, size_t row)
 
 static inline bool grid_has_headings(const struct grid *t, struct rect r)
 {
-    if (t->type->hides_headings || r.h < 2)
+    if (r.h < 2)
+        return false;
+    if (t->pinned_column != COLUMN_NONE)
+        return true;
+    if (t->type->hides_headings)
         return false;
     return r.h > t->type->min_rows_for_headings || t->shown_count < (size_t)r.h;
 }

@@ -9,6 +9,7 @@
 #include "p2pdi/ui/reader/flow.h"
 #include "p2pdi/ui/widget/cells.h"
 #include "p2pdi/ui/widget/keys.h"
+#include "p2pdi/ui/widget/prompt.h"
 
 #include <stdbool.h>
 
@@ -38,7 +39,7 @@ struct reader {
     size_t match_line;
     bool is_toc_open;
     size_t toc_cursor, toc_top;
-    char search_text[128];
+    char search_text[PROMPT_PATTERN_SIZE];
     struct search_query query; /* the query of the search hit that was opened */
     /* Single-bit mask that selects the term of `query` to search for; 0: use `search_text`. */
     unsigned term_mask;

@@ -56,7 +56,9 @@ struct tui_command_line {
 struct tui_search_status {
     bool is_done;
     struct search_results results;
-    char note[LOOKUP_SENTENCE_SIZE]; /* what the search is doing, or what may be missing */
+    char note[LOOKUP_SENTENCE_SIZE]; /* what the search is doing, or what it has covered */
+    /* What may be missing from the results, with one warning per line. */
+    char warnings[4 * LOOKUP_SENTENCE_SIZE];
 };
 
 #define TUI_BELL_US INT64_C(10000000) /* minimum download duration that rings the bell */

@@ -32,13 +32,14 @@ struct grid {
     struct rect area;      /* where the table was last drawn */
     int column_widths[COLUMNS_MAX];
 
-    char search_text[128];
+    char search_text[PROMPT_PATTERN_SIZE];
     struct marks marks;
     /* While a range is being marked: how it was started, its first row, and the previous marks. */
     enum grid_range_mode { RANGE_NONE, RANGE_BY_KEY, RANGE_BY_SHIFT } range_mode;
     uint64_t range_start_id;
     struct marks marks_before_range;
     int column_offset;       /* columns after the first that are scrolled out of view */
+    size_t pinned_column;    /* the sort column, if the user has chosen the order; or COLUMN_NONE */
     bool has_hidden_columns; /* some columns did not fit at the last draw */
 };
 
@@ -57,6 +58,8 @@ void grid_move_to(struct grid *t, size_t position);
 /* Scrolls the columns sideways. Returns false if no more columns are hidden on that side. */
 bool grid_scroll_columns(struct grid *t, int step);
 
+/* Sorts by a column, or COLUMN_NONE. From then on, the headings and that column stay visible. */
+void grid_set_sort(struct grid *t, size_t column, bool is_reversed);
 /* Sorts by the next column to the right (step > 0) or left. */
 void grid_cycle_sort_column(struct grid *t, int step);
 /*

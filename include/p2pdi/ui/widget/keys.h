@@ -68,6 +68,8 @@ enum key_context {
     X(PANE_3, MOVE, DASH, '3', 0, 0, "3",                                                          \
       "go to the transfers (on a server: the recent requests)")                                    \
     X(PANE_4, MOVE, DASH, '4', 0, 0, "4", "go to the log")                                         \
+    X(PLOT, MOVE, PEER, '5', 0, 0, "5",                                                            \
+      "maximise the plot of download times, or restore the panes")                                 \
     X(ZOOM, MOVE, DASH, 'z', 0, 0, "z", "maximise the current pane, or restore all panes")         \
     X(SEARCH, SEARCH, ANY, '/', 0, 0, "/", "search as you type")                                   \
     X(SEARCH_NEXT, SEARCH, ANY, 'n', 0, 0, "n", "go to the next match")                            \

@@ -3,12 +3,13 @@
 #define P2PDI_WIDGET_ORDER_H
 
 #include "p2pdi/ui/widget/column.h"
+#include "p2pdi/ui/widget/prompt.h"
 
 struct row_criteria {
     size_t sort_column; /* the column to sort by; COLUMN_NONE: the order of the snapshot */
     bool is_reversed;
     uint64_t peer_filter;
-    char filter[128];
+    char filter[PROMPT_PATTERN_SIZE];
 };
 
 /*

@@ -9,7 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define PROMPT_SIZE 2049 /* size of the text, including the NUL */
+#define PROMPT_SIZE 2049        /* size of the text, including the NUL */
+#define PROMPT_PATTERN_SIZE 128 /* size of a filter or a search text, including the NUL */
 #define PROMPT_HISTORY_MAX 100
 
 enum prompt_kind {
