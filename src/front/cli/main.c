@@ -215,6 +215,20 @@ static enum cli_exit fail_unknown_command(struct events *e, char *const *words)
     return CLI_EXIT_USAGE;
 }
 
+static bool is_help_word(const char *word)
+{
+    return strcasecmp(word + strspn(word, "-"), "help") == 0 || strcmp(word, "-h") == 0;
+}
+
+static enum cli_exit print_man_page(struct events *e, const char *topic, struct buf *text)
+{
+    if (help_man_page(text, topic[0] == '-' ? "" : topic))
+        return CLI_EXIT_OK;
+    return events_fail(e, CLI_EXIT_USAGE, "p2pdi man",
+                       "no such page; the topics are batch, events and experiment", "man: %.80s",
+                       topic);
+}
+
 /* Runs the command named by argv[1], or prints the help, version, manual or completions. */
 static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct buf *text)
 {
@@ -231,12 +245,12 @@ static enum cli_exit dispatch(struct events *e, int argc, char **argv, struct bu
         return run_command(e, COMMAND_READ, cmd_read, argc, argv, text);
     if (argc < 2)
         return events_fail(e, CLI_EXIT_USAGE, "p2pdi --help", "", "no command specified");
-    if (strcasecmp(name, "help") == 0 || strcmp(word, "-h") == 0)
+    if (is_help_word(word))
         help_program(text);
     else if (strcasecmp(name, "version") == 0 || strcmp(word, "-V") == 0)
         print_version(text);
     else if (strcasecmp(word, "man") == 0)
-        help_man_page(text, next);
+        return print_man_page(e, next, text);
     else if (strcasecmp(word, "batch") == 0 && strcmp(next, "--help") == 0)
         help_batch(text); /* `p2pdi help batch` is rewritten to this form */
     else if (strcasecmp(word, "options") == 0 && strcmp(next, "--help") == 0)
@@ -262,15 +276,12 @@ int main(int argc, char **argv)
     struct buf text;
     int64_t start_us = clock_mono_us();
     char flag[] = "--help";
-    char *help_argv[] = {argv[0], flag, NULL, NULL};
+    char *help_argv[] = {argv[0], NULL, flag, NULL};
 
-    /* `help get` means `get --help`. */
-    if (argc > 1 && strcasecmp(argv[1], "help") == 0) {
-        if (argc > 2) {
-            help_argv[1] = argv[2];
-            help_argv[2] = flag;
-            argc = 3;
-        }
+    /* `help get` and `--help get` mean `get --help`. Only `help --json` explains that option. */
+    if (argc > 2 && is_help_word(argv[1]) && (argv[1][0] != '-' || argv[2][0] != '-')) {
+        help_argv[1] = argv[2];
+        argc = 3;
         argv = help_argv;
     }
 

@@ -300,21 +300,25 @@ static void append_section(struct buf *out, const struct manual_section *s)
     }
 }
 
-void help_man_page(struct buf *out, const char *topic)
+bool help_man_page(struct buf *out, const char *topic)
 {
-    buf_append_str(out, ".Dd $Mdocdate$\n.Dt P2PDI");
+    static const char start[] = ".Dd $Mdocdate$\n.Dt P2PDI";
+
     for (size_t i = 0; i < manual_topic_count; i++) {
         if (strcmp(topic, manual_topics[i].name) != 0)
             continue;
-        buf_append_char(out, '-');
+        buf_printf(out, "%s-", start);
         for (const char *c = topic; *c != '\0'; c++)
             buf_append_char(out, (char)toupper((unsigned char)*c));
         buf_printf(out, " 7\n.Os\n.Sh NAME\n.Nm p2pdi-%s\n.Nd %s\n", topic,
                    manual_topics[i].summary);
         append_section(out, &manual_topics[i].section);
         buf_append_str(out, ".Sh SEE ALSO\n.Xr p2pdi 1\n");
-        return;
+        return true;
     }
+    if (topic[0] != '\0')
+        return false;
+    buf_append_str(out, start);
     buf_append_str(out,
                    " 1\n.Os\n.Sh NAME\n.Nm p2pdi\n.Nd share RFCs between computers and read them "
                    "offline\n.Sh SYNOPSIS\n"
@@ -322,4 +326,5 @@ void help_man_page(struct buf *out, const char *topic)
                    ".Nm\n.Ar command\n.Op Ar option ...\n.Op Ar argument ...\n");
     for (size_t i = 0; i < manual_section_count; i++)
         append_section(out, &manual_sections[i]);
+    return true;
 }

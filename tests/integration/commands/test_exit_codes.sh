@@ -17,6 +17,12 @@ has again.log '"event":"complete"' '"files":0'
 expect 0 help1 help get
 expect 0 help2 get --help
 cmp help1.log help2.log
+expect 0 help3 --help get
+cmp help1.log help3.log
+
+# 2: a misspelt topic does not yield another page
+expect 2 topic man evnts
+has topic.err 'no such page'
 
 # 1: some came, some did not
 expect 1 get1 get 8610 9999 "${asked[@]}"

@@ -27,7 +27,7 @@ void help_batch(struct buf *out);
 void help_settings(struct buf *out, const struct options *o);
 /* Writes the completion script for bash, zsh or fish (completion.c). Returns false for other shells. */
 bool help_completion_script(struct buf *out, const char *shell);
-/* Writes the page p2pdi-TOPIC(7) in mdoc, or p2pdi(1) if there is no such page (manual.c). */
-void help_man_page(struct buf *out, const char *topic);
+/* Writes p2pdi-TOPIC(7) in mdoc, or p2pdi(1) for "" (manual.c). Returns false for other topics. */
+bool help_man_page(struct buf *out, const char *topic);
 
 #endif
