@@ -71,6 +71,14 @@ static bool consume_digits(struct slice *s, uint32_t *out)
     return text_parse_u32(text_before(all, *s), RFC_NUMBER_MAX, out);
 }
 
+/* Does the text begin with a section's number, as in "8" or "8.3"? */
+static bool is_section_number(struct slice s)
+{
+    uint32_t number = 0;
+
+    return consume_digits(&s, &number) && number <= SMALL_MAX;
+}
+
 /* Strips the comment. The "#" in a link, in "9110#8.3" and in "RFC #9110" does not start one. */
 static struct slice strip_comment(struct slice line)
 {
@@ -78,8 +86,9 @@ static struct slice strip_comment(struct slice line)
     for (size_t at = 0; at < line.n; at++) {
         struct slice rest = slice_after(line, at);
         const bool follows_number = at > 0 && text_is_digit(line.p[at - 1]);
-        if (line.p[at] == '#' && !is_in_link &&
-            !((follows_number || follows_rfc) && text_is_digit(peek(slice_after(rest, 1)))))
+        const struct slice next = slice_after(rest, 1);
+        if (line.p[at] == '#' && !is_in_link && !(follows_rfc && text_is_digit(peek(next))) &&
+            !(follows_number && is_section_number(next)))
             return text_before(line, rest);
         if (strchr(USER_TEXT_SPACES, line.p[at]) != NULL)
             is_in_link = false;
@@ -259,12 +268,29 @@ static bool names_other_rfc(struct slice title, uint32_t own)
     return false;
 }
 
+/* Consumes the next word. Outside a link, markup ends a word too, as in "**791**" and "791|792". */
+static struct slice next_title_word(struct slice *rest)
+{
+    skip_bullets(rest);
+    struct slice word = user_text_next_word(rest);
+
+    if (word.n == 0 || memmem(word.p, word.n, "://", 3) != NULL)
+        return word;
+    for (size_t at = 1; at < word.n; at++) {
+        if (strchr("*_|<>/", word.p[at]) != NULL) {
+            *rest = (struct slice){word.p + at, (size_t)(rest->p - word.p) + rest->n - at};
+            word.n = at;
+        }
+    }
+    return word;
+}
+
 /* Could a number in the title be an RFC other than `own`, as in "RFC 791 (IP), 792 (ICMP)"? */
 static bool has_other_rfc(struct slice title, uint32_t own)
 {
     struct slice rest = title, previous = SLICE("and");
 
-    for (struct slice word; (word = user_text_next_word(&rest)).n > 0; previous = word) {
+    for (struct slice word; (word = next_title_word(&rest)).n > 0; previous = word) {
         struct slice s = word, item;
         struct rfc_range r;
         if (rfc_set_next(&s, RFC_NUMBER_MAX, &r, &item) != RFC_SET_RANGE || r.last == own)
@@ -321,7 +347,8 @@ static enum line_fault append_titled_item(struct list_parser *p, struct slice li
         return LINE_AMBIGUOUS;
     /* These words continue the request, as in "RFC 9000 and later". */
     user_text_skip(&title, USER_TEXT_SPACES);
-    if (peek(title) >= 'a' && CONSUME_ANY(&title, "and", "or", "to", "onwards", "from", "serial"))
+    if (peek(title) >= 'a' && CONSUME_ANY(&title, "and", "or", "to", "thru", "till", "until", "up",
+                                          "onward", "onwards", "ff", "et", "from", "serial"))
         return LINE_AMBIGUOUS;
     return LINE_OK;
 }

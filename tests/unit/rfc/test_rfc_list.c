@@ -49,6 +49,7 @@ TEST(a_line_of_only_items_means_all_of_them)
         {"\"791\",\"792\"", "791,792,"},
         {"docs/rfc791.txt https://example.org/rfc/rfc9110#section-8 792", "791,9110,792,"},
         {"# 1\n791 # 792\n793#old\n#794\nRFC #795\n796#8.3 797", "791,793,795,796,797,"},
+        {"791#1981 edition", "791,"},
         {"all", "all,"},
     };
     check(cases, COUNT(cases));
@@ -86,6 +87,12 @@ TEST(an_uncertain_line_is_refused_by_its_number)
         {"[RFC 9110](https://example.org/rfc9111)", "line 1"},
         {"RFC 9110 - 2022", "line 1"},
         {"RFC 9000 and later", "line 1"},
+        {"RFC 9000 onward", "line 1"},
+        {"RFC 10 thru 20", "line 1"},
+        {"**791** **792**", "line 1"},
+        {"|791|792|", "line 1"},
+        {"791 \u2192792", "line 1"},
+        {"RFC 791 (IP)/792 (ICMP)", "line 1"},
         {"~~RFC 2616~~", "line 1"},
         {"1 Introduction", "line 1"},
         {"1. Introduction", "line 1"},
