@@ -222,7 +222,7 @@ static void validate_item(struct update *u, struct update_item *item, struct sli
 
 /* ---- staging in "incoming" ------------------------------------------------------------------- */
 
-void update_set_mtime(int dir_fd, const char *name, int64_t mtime_ns)
+static void set_mtime(int dir_fd, const char *name, int64_t mtime_ns)
 {
     const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT},
                                       {mtime_ns / NS_PER_S, (long)(mtime_ns % NS_PER_S)}};
@@ -240,7 +240,7 @@ static void adopt_source_mtime(const struct update *u, const struct update_item 
     struct file_id ours;
     if (beneath_stat(u->library_fd, item->library_path, &ours) == DI_OK &&
         ours.mtime_ns != theirs->mtime_ns + FILE_MARK_NS)
-        update_set_mtime(u->library_fd, item->library_path, theirs->mtime_ns);
+        set_mtime(u->library_fd, item->library_path, theirs->mtime_ns);
 }
 
 static enum di_err write_to_incoming(const struct update *u, const char *name,
@@ -252,7 +252,7 @@ static enum di_err write_to_incoming(const struct update *u, const char *name,
     enum di_err err = file_write(fd, 0, c->bytes.p, c->bytes.n);
     if (close(fd) != 0 && err == DI_OK)
         err = di_err_from_errno(errno);
-    update_set_mtime(u->incoming_fd, name, c->id.mtime_ns);
+    set_mtime(u->incoming_fd, name, c->id.mtime_ns);
     return err;
 }
 

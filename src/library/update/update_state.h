@@ -182,7 +182,6 @@ enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts
 enum di_err update_import_arrived_files(struct update *u) DI_MUST_CHECK;
 /* Decompresses a gzip file in "incoming" in place. Returns DI_PROTOCOL if it is incomplete. */
 enum di_err update_gunzip_incoming(const struct update *u, const char *name) DI_MUST_CHECK;
-void update_set_mtime(int dir_fd, const char *name, int64_t mtime_ns);
 /* Records, for later updates, that the source has no better copy of the file with this hash. */
 void update_mark_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);

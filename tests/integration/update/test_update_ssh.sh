@@ -13,6 +13,7 @@ cat >remote <<END
 echo "\$1" >>"$work/logins"
 [ "\$1" != -l ] || shift 2
 shift
+[ ! -e "$work/meanwhile" ] || (cd "$work" && sh meanwhile)
 cd "$work/source" && exec sh -c "\$*"
 END
 chmod +x remote
@@ -59,7 +60,19 @@ cmp source/rfc8601.txt trusted/rfc8601.txt
 update trusted --from far: --trust "$signer"
 [[ ! before -nt trusted/SHA256SUMS && ! before -ot trusted/SHA256SUMS ]] || fail "the list's date has changed"
 
+echo 'a list that is written during the update keeps its date'
+echo 'cp trusted/SHA256SUMS next && mv next trusted/SHA256SUMS' >meanwhile
+update trusted --from far: --trust "$signer"
+[[ trusted/SHA256SUMS -nt before ]] || fail 'the new list has the date of the old one'
+rm meanwhile
+
 echo 'nothing is stored without a trusted list'
 rm source/SHA256SUMS*
 expect 6 update update --from far: --share unsigned --state other --trust "$signer" --unlisted
 [[ ! -e unsigned/rfc8601.txt ]] || fail "an unsigned RFC is stored"
+
+echo 'and the transfer is stopped, here one that would never end'
+document source 8603 20000
+sed -i 's/exec sh -c .*/& | { dd bs=1 count=20000 2>\/dev\/null; cat >\/dev\/null; }/' remote
+expect 6 update update --from far: --share unsigned --state other --trust "$signer"
+has update.err 'no list signed by a trusted key'
