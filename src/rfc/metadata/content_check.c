@@ -133,6 +133,15 @@ static bool is_json(struct slice s)
     return s.p[0] == '{' && memmem(s.p, s.n, "\":", 2) != NULL;
 }
 
+/* Are there control characters, as in a student's dummy file of random bytes? */
+static bool is_binary(struct slice s)
+{
+    for (size_t i = 0; i < s.n; i++)
+        if ((unsigned char)s.p[i] < ' ' && !isspace((unsigned char)s.p[i]))
+            return true;
+    return false;
+}
+
 static size_t count_lines(struct slice s)
 {
     size_t n = 0;
@@ -178,7 +187,7 @@ const char *content_check_reject_reason(const struct content_check *t)
         return "it contains only whitespace";
     if (scan_word(text, html_tags) > 0)
         return "it is a web page";
-    if (content_check_has_cr_endings(head))
+    if (content_check_has_cr_endings(head) && !is_binary(head))
         return CONTENT_CHECK_CR;
     if (is_mhtml(text))
         return "it is a web page saved as MHTML";

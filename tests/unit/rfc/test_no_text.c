@@ -75,6 +75,7 @@ TEST(odd_texts_pass)
     assert_null(why("From: A. Author\nSubject: An old note\n", 0, ""));
     assert_null(why("<ARCHIVE>NOTE.TXT;1, 1-JAN-74\n", 0, ""));
     assert_null(why("An old text, padded to the end of its block\n", 700, ""));
+    assert_null(why("\x91\r\x03random bytes\r\xe7\x1b", 0, ""));
     assert_null(why("This one is only on paper.\n", 0, ""));
     assert_null(why("Request for Comments: 1\n\nThe Status Not Found\n\nA short text.\n", 0, ""));
 }
