@@ -15,7 +15,12 @@ expect 0 key key new --key key
 start_rs rs --key key
 start_peer b --key key
 offer b 3
-indexed "$at"
+# With a key, the peer has no pages that `indexed` could ask.
+is_searchable() {
+    "$P2PDI" search ribbon --rs "$rs" --key key --state "$work/probe.state" >probe.log 2>probe.err &&
+        ! contains probe.err 'still indexing'
+}
+eventually is_searchable
 
 start far mcp --rs "$rs" --key key --state "$work/far.state"
 call far search '{"query":"rfc 10 capsule"}' 'OBSOLETE' '10#2 Capsules' 'RFC 20#3'

@@ -39,6 +39,7 @@ static const struct sample {
     [KIND_SSH_KEY] = {"/a", NULL},
     [KIND_REFERENCES] = {"all", "some"},
     [KIND_RULE] = {"a", NULL},
+    [KIND_RFCS] = {"793", "x"},
     [KIND_NAME] = {"Pike", NULL},
     [KIND_YEAR] = {"2007", "x"},
     [KIND_TASK] = {"swarm", "4"},
