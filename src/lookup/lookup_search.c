@@ -89,8 +89,8 @@ static enum di_err run_search(struct lookup *c, struct search_job *s)
 }
 
 /*
- * Asks the peers for the hits' statuses, and whether they have been updated. A hit's holder may not have rfc-index.txt, and
- * the other peers' holdings show only what is obsolete.
+ * Asks the peers for the hits' statuses, and whether they have been updated. A hit's holder may not
+ * have rfc-index.txt, and the other peers' holdings show only what is obsolete.
  */
 static void add_standings(struct lookup *c, struct remote_peers *o, struct search_results *r)
 {

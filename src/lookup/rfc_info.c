@@ -115,10 +115,6 @@ static enum di_err add_local_info(const struct search_sources *s, uint32_t rfc,
     return read_text(s->second_library != NULL ? s->second_library->cards : s->cards, info);
 }
 
-/*
- * Fills in what is missing in `info` from a peer's response. Arrays are swapped, so the caller
- * still frees `theirs`.
- */
 /* Fills in what a card from a first page is missing. */
 static void complete_card(struct rfc_card *card, const struct rfc_card *other)
 {
@@ -134,6 +130,10 @@ static void complete_card(struct rfc_card *card, const struct rfc_card *other)
     }
 }
 
+/*
+ * Fills in what is missing in `info` from a peer's response. Arrays are swapped, so the caller
+ * still frees `theirs`.
+ */
 static void merge_info(const struct search_sources *s, struct rfc_info *info,
                        struct rfc_info *theirs, bool is_index_signed)
 {

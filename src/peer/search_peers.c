@@ -1,6 +1,7 @@
 /*
- * Finds the peers for a search or a page, and decides which may receive the user's queries. This is the only such check in a
- * running peer; commands use the one in front/setup/cmd_context.c. Any thread.
+ * Finds the peers for a search or a page, and decides which may receive the user's queries. This is
+ * the only such check in a running peer; commands use the one in front/setup/cmd_context.c. Any
+ * thread.
  *
  * If the machine has moved to another network, the neighbours' addresses belong to strangers. A
  * network key keeps strangers out. Without a key, only a server can confirm which peer has an

@@ -1,6 +1,7 @@
 /* Parses a typed query into terms. Pure. */
 #include "query_impl.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/lookup/cards/words.h"
 
@@ -284,7 +285,7 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
     const size_t count = split_pieces(q->typed_text, pieces);
     size_t span_count = 0, len = 0, kept = 0;
     remark[0] = '\0';
-    for (size_t i = 0, used; i<count; i += used> 0 ? used : 1) {
+    for (size_t i = 0, used; i < count; i += DI_MAX(used, (size_t)1)) {
         used = count_excluding_pieces(pieces, i, count);
         if (used == 0 && i > 0 && i + 1 < count && is_operator(&pieces[i], "OR"))
             (void)snprintf(remark, QUERY_REMARK_SIZE, "OR is not supported, and counts as a word");

@@ -412,8 +412,8 @@ static float missing_subject_share(const struct section_match *m, size_t old, si
 }
 
 /*
- * Does `new` have the title of a different old section, even a subsection, while some new section has the title of
- * c->old_section?
+ * Does `new` have the title of a different old section, even a subsection, while some new section
+ * has the title of c->old_section?
  */
 static bool has_other_section_title(const struct section_match *m, const struct successor_search *c,
                                     size_t new)

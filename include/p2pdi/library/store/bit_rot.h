@@ -1,7 +1,7 @@
 /*
- * Detects bit rot for `verify` and `sign`: texts whose SHA-256 differs from the one that a peer has cached,
- * although their size and times are unchanged. Covers every local peer that offers the library,
- * running or not. One thread at a time.
+ * Detects bit rot for `verify` and `sign`: texts whose SHA-256 differs from the one that a peer has
+ * cached, although their size and times are unchanged. Covers every local peer that offers the
+ * library, running or not. One thread at a time.
  */
 #ifndef P2PDI_STORE_BIT_ROT_H
 #define P2PDI_STORE_BIT_ROT_H

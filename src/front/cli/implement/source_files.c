@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #define TEXT_MAX ((size_t)256 << 20)
-#define PROBE_BYTES                                                                                \
-    ((size_t)4 << 20) /* read from a file over TEXT_MAX, to see whether it is binary */
+/* How much is read from a file over TEXT_MAX, to see whether it is binary. */
+#define PROBE_BYTES ((size_t)4 << 20)
 #define READ_CHUNK_BYTES ((size_t)64 << 10)
 
 struct tree_walk {

@@ -1,8 +1,8 @@
 /*
  * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, a few
- * for a snippet, and one for each further section. For keywords, hits are shortened until five fit. If the query is a question, fewer sections are
- * shown, but with complete sentences. No line is wider than the terminal, so each line is one row.
- * Main thread.
+ * for a snippet, and one for each further section. For keywords, hits are shortened until five fit.
+ * If the query is a question, fewer sections are shown, but with complete sentences. No line is
+ * wider than the terminal, so each line is one row. Main thread.
  */
 #include "hit_lines.h"
 
