@@ -23,7 +23,8 @@ struct missed_peer *missed_peers_find(const struct missed_peers *m,
     for (size_t i = 0; i < m->count; i++) {
         const struct missed_neighbour *state = &m->list[i].state;
 
-        if (addr_equal(&state->addr, &peer->addr) && state->tunnel_tag == peer->tunnel_tag)
+        if (addr_equal(&state->addr, &peer->addr) && state->tunnel_tag == peer->tunnel_tag &&
+            state->registration_count == peer->registration_count)
             return &m->list[i];
     }
     return NULL;
