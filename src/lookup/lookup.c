@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
+#include "p2pdi/common/state/libraries.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 
 #include <stdio.h>
@@ -203,6 +204,12 @@ bool lookup_next_unresponsive(const struct lookup *c, size_t *at, char name[ADDR
             return true;
     }
     return false;
+}
+
+void lookup_load_base_index(const struct lookup *c, struct buf *table)
+{
+    for (size_t i = 0; i < LOOKUP_LIBRARIES && table->len == 0; i++)
+        state_index_load(c->cfg.state_dir, c->libraries[i].context.library_dir, table);
 }
 
 enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r)

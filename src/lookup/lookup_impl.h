@@ -107,6 +107,8 @@ struct remote_peers *lookup_get_peers(struct lookup *c, enum lookup_need need);
 /* Like lookup_get_peers, but returns only the peers that may receive the user's query. */
 struct remote_peers *lookup_get_search_peers(struct lookup *c, enum lookup_need need);
 
+/* Loads a library's saved index, so that a peer need only send what differs. Any thread. */
+void lookup_load_base_index(const struct lookup *c, struct buf *table);
 /* Runs a round with all peers, like remote_peers_run_round. DI_CANCELLED: the caller cancelled. */
 enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r) DI_MUST_CHECK;
 

@@ -6,7 +6,8 @@
 
 /*
  * Records these RFCs in the gaps of the current result. Call it after the peers in c->remote have
- * been asked for their holdings. Requests the index of each peer that cannot search, once.
+ * been asked for their holdings. Requests the index of each peer that cannot search, once. If an
+ * index is late, records only the peer.
  */
 void unsearched_record(struct lookup *c);
 

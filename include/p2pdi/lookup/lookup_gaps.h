@@ -36,9 +36,10 @@ struct lookup_gap_flags {
     struct lookup_rfc_sample
         uncompared_rfcs; /* later RFCs whose texts were not available for comparison */
     struct lookup_rfc_sample unsearched_rfcs; /* held only by peers that cannot search */
-    bool are_authors_incomplete; /* an author was searched for without an rfc-index.txt */
-    size_t undated_count;        /* RFCs that --since omitted because their year is unknown */
-    size_t starting_peer_count;  /* peers that did not report in time whether they hold a text */
+    size_t unsearched_peer_count; /* such peers whose lists of RFCs did not arrive in time */
+    bool are_authors_incomplete;  /* an author was searched for without an rfc-index.txt */
+    size_t undated_count;         /* RFCs that --since omitted because their year is unknown */
+    size_t starting_peer_count;   /* peers that did not report in time whether they hold a text */
 };
 
 struct lookup_gaps {

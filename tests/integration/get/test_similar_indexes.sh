@@ -65,3 +65,8 @@ rm member/rfc{300,700,1100,1500}.txt
 expect 0 member get all --trace --rs "$rs" --share member --state state
 patches=$(grep -c 'Same:' member.err || true)
 ((patches >= 2)) || fail "$patches of 3 holders send a patch"
+
+echo "a search does not need the whole index of a peer that cannot search"
+expect 0 search search document --trace --rs "$rs" --share member --state state
+has search.err 'Same:'
+has_not search.err 'Document 2500' 'may be incomplete'

@@ -123,8 +123,26 @@ for row in "${faults[@]}"; do
     done
 done
 
+# A peer that cannot search, and whose index is too long for its link, still contributes its metadata.
+start_rs slow
+mkdir long.rfcs short.rfcs
+for ((n = 1001; n <= 1900; n++)); do
+    printf 'Request for Comments: %d\n\n                    Document %d\n\nAbstract\n' "$n" "$n" >"long.rfcs/rfc$n.txt"
+done
+touch -d '1 day ago' long.rfcs/*
+cp all/rfc-index.txt long.rfcs
+cp all/rfc10.txt short.rfcs
+start_peer long --search=no --up 4k
+offer long 900
+start_peer short
+offer short 1
+indexed "$at"
+with_factor 2 expect 0 info info 10 --share none --rs "$rs"
+has info.err '1 peer does not support searching'
+has_not info.err 'did not respond' 'may be obsolete'
+
 # A peer that has never seen the others reports that the server has gone.
-crash "rs$round"
+crash slow
 start_peer late
 for path in '/search?q=capsule' /list; do
     curl -sS --noproxy '*' --retry 30 --retry-delay 1 "$at$path" >late.page
