@@ -251,20 +251,28 @@ static bool is_operator(const struct query_piece *p, const char *name)
     return !p->is_quoted && slice_equal(p->text, slice_of(name));
 }
 
-static bool is_word_in_capitals(const struct query_piece *p)
+/* Is a NOT after this piece part of a sentence, as in "SHOULD NOT retry" or "do NOT fragment"? */
+static bool can_be_negated(const struct query_piece *p)
 {
+    static const char *const verbs[] = {"are", "can",  "do",    "does",   "is",
+                                        "may", "must", "shall", "should", "will"};
+    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
+        if (slice_equal_nocase(p->text, slice_of(verbs[i])))
+            return true;
     return !p->is_quoted && !text_is_digit(*p->text.p) && is_all_capitals(p->text, false);
 }
 
 /*
  * Returns how many pieces from the i-th on are an exclusion. "pop3 -ERR", "404 NOT FOUND" and
- * "SHOULD NOT retry" contain none.
+ * "can a server NOT reply" contain none.
  */
-static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i, size_t count)
+static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i, size_t count,
+                                     bool is_question)
 {
     const struct query_piece *p = &pieces[i];
     struct slice word = p->text;
-    if (i + 1 < count && is_operator(p, "NOT") && (i == 0 || !is_word_in_capitals(p - 1)))
+    if (i + 1 < count && is_operator(p, "NOT") && !is_question &&
+        (i == 0 || !can_be_negated(p - 1)))
         return !p[1].is_quoted && is_lower_case_word(p[1].text) ? 2 : 0;
     if (i == 0 || word.p[-1] != ' ' || !slice_strip_prefix(&word, SLICE("-")))
         return 0;
@@ -286,7 +294,7 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
     size_t span_count = 0, len = 0, kept = 0;
     remark[0] = '\0';
     for (size_t i = 0, used; i < count; i += DI_MAX(used, (size_t)1)) {
-        used = count_excluding_pieces(pieces, i, count);
+        used = count_excluding_pieces(pieces, i, count, q->is_question);
         if (used == 0 && i > 0 && i + 1 < count && is_operator(&pieces[i], "OR"))
             (void)snprintf(remark, QUERY_REMARK_SIZE, "OR is not supported, and counts as a word");
         if (used == 0) {
