@@ -362,6 +362,14 @@ static bool is_fence(struct slice line)
            find_title(line).n == 0 && !text_is_digit(line.p[line.n - 1]);
 }
 
+/* Is the line a pattern for several numbers, such as ">9000" or "860*"? */
+static bool is_pattern(struct slice s)
+{
+    const bool has_sign = user_text_skip(&s, "<>=") > 0;
+
+    return user_text_skip(&s, DIGITS) > 0 && (s.n == 0 ? has_sign : slice_equal(s, SLICE("*")));
+}
+
 /* Strips a final year in parentheses. */
 static struct slice strip_year(struct slice line)
 {
@@ -383,6 +391,8 @@ static enum line_fault parse_line(struct list_parser *p, struct slice line)
     line = user_text_trim(strip_comment(line));
     if (is_fence(line))
         return LINE_OK;
+    if (is_pattern(line))
+        return LINE_AMBIGUOUS;
     skip_bullets(&line);
     if (line.n == 0)
         return LINE_OK;

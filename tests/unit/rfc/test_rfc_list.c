@@ -91,6 +91,8 @@ TEST(an_uncertain_line_is_refused_by_its_number)
         {"RFC 10 thru 20", "line 1"},
         {"**791** **792**", "line 1"},
         {"|791|792|", "line 1"},
+        {">9000", "line 1"},
+        {"860*", "line 1"},
         {"791 \u2192792", "line 1"},
         {"RFC 791 (IP)/792 (ICMP)", "line 1"},
         {"~~RFC 2616~~", "line 1"},
