@@ -93,6 +93,24 @@ enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
     return err;
 }
 
+/*
+ * Does the directory have a text of the RFC that is not listed yet, usually because another program
+ * has it open for writing? Such an RFC is not missing, so a download must not replace it.
+ */
+static bool has_unlisted_text(struct library *lib, uint32_t rfc, uint64_t *size_bytes)
+{
+    char name[NAME_PLAIN_SIZE];
+    struct hash_result h = {0};
+    if (doc_table_peek(lib, doc_key(rfc, LIBRARY_TXT)) != NULL)
+        return false;
+    name_format_plain(rfc, LIBRARY_TXT, name);
+    const enum di_err err = hash_file(lib->dir_fd, name, false, LIBRARY_TXT, ARRIVED_COMPLETE, &h);
+    if ((err != DI_OK && err != DI_IN_USE) || h.id.size_bytes == 0)
+        return false;
+    *size_bytes = h.id.size_bytes;
+    return true;
+}
+
 enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sha256 *edition,
                               uint64_t size_bytes, struct library_part **out, uint64_t *have)
 {
@@ -102,6 +120,8 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
         return lib->why_unwritable != DI_OK ? lib->why_unwritable : DI_READ_ONLY;
     if (lib->is_dir_missing)
         return DI_NOT_FOUND;
+    if (has_unlisted_text(lib, rfc, have))
+        return DI_IN_USE;
     struct library_part *p = calloc(1, sizeof *p);
     if (p == NULL)
         return DI_NOMEM;

@@ -41,6 +41,18 @@ exec 8>&-
 ended locked 0
 cmp {b,locked}.rfcs/rfc8601.txt
 
+echo 'a file that another program is still writing is not replaced'
+mkdir written.rfcs
+cp b.rfcs/rfc8601.txt written.rfcs
+exec 8>>written.rfcs/rfc8601.txt
+get written 8>&-
+has_fetched_others() { [[ $(find written.rfcs -name 'rfc*.txt' | wc -l) == 41 ]]; }
+eventually has_fetched_others
+echo 'A note.' >&8
+exec 8>&-
+ended written 0
+has written.rfcs/rfc8601.txt 'A note.'
+
 echo 'a paused mirror does not claim to have everything'
 start_peer m --mirror
 status_says() { expect 0 status status --state "$work/m.state" && grep -qF "$1" status.log; }
