@@ -197,6 +197,11 @@ struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct o
     return w;
 }
 
+bool cmd_context_has_declined_server(const struct cmd_context *w)
+{
+    return w->host->discovered_server[0] != '\0' && w->servers_source == SERVERS_DEFAULT;
+}
+
 void cmd_context_update(struct cmd_context *w)
 {
     *w = cmd_context_resolve(w->needs, w->options, w->host);

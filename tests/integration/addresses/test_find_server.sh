@@ -176,6 +176,8 @@ document away.rfcs 8602
 on gamma start holder peer --json --rs 10.9.0.1:7000 --share away.rfcs --state "$work/holder.state"
 event holder registered
 with_factor 1 answers no n "peer -c 'get 8602'"
+answers private n 'peer -c status'
+has private.screen 'listening 127.0.0.1:' # other machines cannot read the library
 answers none '' 'get 8602' # Enter alone
 [[ ! -e own.rfcs/rfc8602.txt ]] || fail 'a server that was declined is used'
 at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/

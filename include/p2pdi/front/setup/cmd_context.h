@@ -122,6 +122,8 @@ struct cmd_context {
 
 struct cmd_context cmd_context_resolve(const struct cmd_needs *n, const struct options *o,
                                        struct host_state *f);
+/* Was a server found on the local network, but not approved by the user? */
+bool cmd_context_has_declined_server(const struct cmd_context *w);
 /* Resolves the context again after the host state has changed. */
 void cmd_context_update(struct cmd_context *w);
 
