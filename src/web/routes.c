@@ -122,14 +122,17 @@ static enum di_err write_notes(const struct page_request *v, const struct render
     return err;
 }
 
-/* Crawlers may fetch the files in /rfc/, but not the pages that are expensive to render. */
+/*
+ * Crawlers may fetch the files in /rfc/, but not the pages that are expensive to render. Nor may they
+ * fetch index.tsv and index.json, which some host names refuse; `wget -m` would then fail.
+ */
 static enum di_err write_robots(const struct page_request *v, const struct render_context *source,
                                 struct buf *out)
 {
     (void)v;
     (void)source;
     buf_append_str(out, "User-agent: *\nDisallow: /read/\nDisallow: /info/\nDisallow: /list\n"
-                        "Disallow: /search\n");
+                        "Disallow: /search\nDisallow: /index.tsv\nDisallow: /index.json\n");
     return DI_OK;
 }
 

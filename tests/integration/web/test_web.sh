@@ -103,8 +103,8 @@ shows "$a/rfc/60.txt" Unicode
 has head 'charset=utf-8'
 shows "$a/read/50" 'Fält'
 
-# A mirror of / has every file, and nothing of another peer.
-wget --no-proxy -q -m -nH -P copy "http://$a/"
+# A mirror of / has every file, and nothing of another peer. It also works under a public name.
+wget --no-proxy -q -m -nH -P copy --header 'Host: rfc.example.org' "http://$a/"
 for file in a.rfcs/rfc*; do cmp "$file" "copy/rfc/${file#*/}"; done
 [[ ! -e copy/read ]] || fail 'a crawler gets pages'
 
