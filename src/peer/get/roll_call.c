@@ -45,9 +45,9 @@ static void record_unreached_servers(struct get_job *job, enum di_err query_err)
     struct get_context *g = job->ctx;
     struct get_unreached *gaps = &job->unreached;
 
-    gaps->has_no_server = neighbours_list_is_fixed(g->neighbours);
     if (job->request.has_from)
         return;
+    gaps->has_no_server = neighbours_list_is_fixed(g->neighbours);
     gaps->has_stale_peer_list = query_err != DI_OK && has_stale_peer_list(job);
     gaps->is_list_sample = neighbours_list_is_sample(g->neighbours);
     gaps->server_count =

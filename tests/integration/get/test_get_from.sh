@@ -24,6 +24,10 @@ for peer in 1 "$holder"; do
     expect 0 only get all --from "$peer" --rs "$rs" --share only
     [[ -e only/rfc8608.txt && ! -e only/rfc8609.txt ]] || fail "--from $peer has got: $(ls only)"
 done
+expect 0 alone get all --from "$holder" --share alone
+[[ -e alone/rfc8608.txt ]] || fail 'an address does not work without a server'
+has_not alone.err server 'cannot join'
+expect 4 alone get 8609 --from "$holder" --share alone
 expect 2 twice get all from 1 --from 2 --rs "$rs" --share only
 has twice.err "'from' and the --from option cannot be used together"
 
