@@ -103,6 +103,8 @@ expect 1 doubt sign --with librarian "${own[@]}"
 has doubt.log 'rfc8601.txt: its SHA-256 has changed'
 [[ ! -e a.rfcs/SHA256SUMS ]] || fail "the damaged file is signed"
 cp right/rfc8601.txt a.rfcs
+expect 1 doubt sign --with librarian --share lone --state "$work/lone.state" # no peer has ever run there
+has doubt.log 'rfc400.txt: its SHA-256 has changed'
 
 # A signed list confirms the file without a network. It cannot speak for a file that it lacks.
 mv a.rfcs/rfc8602.txt .
