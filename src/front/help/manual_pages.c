@@ -81,9 +81,10 @@ const struct manual_section manual_sections[] = {
      "has been specified or approved by you.",
      MANUAL_NO_LIST},
     {"WEB PAGES",
-     "Every peer also serves a website at its address: `/` has a search box and lists of RFCs, "
-     "`/read/9110` shows RFC 9110 with its status, errata and links, and `/rfc/` lists the files. "
-     "A peer can also display RFCs that only other peers have, without saving them.\n"
+     "Without a network key, every peer also serves a website at its address: `/` has a search box "
+     "and lists of RFCs, `/read/9110` shows RFC 9110 with its status, errata and links, and "
+     "`/rfc/` lists the files. A peer can also display RFCs that only other peers have, without "
+     "saving them.\n"
      "The registration server's website lists the peers. Its `/library` page is the best one to "
      "bookmark, because it redirects to the peer with the most documents. Use `--web` to control "
      "who may view the pages.",
@@ -253,7 +254,7 @@ const struct manual_topic manual_topics[] = {
       "Pass the commands with `-c`, or put them in a file and run `p2pdi peer FILE` or `p2pdi peer "
       "--batch FILE`. Without a file, `--batch` reads standard input and runs each line as soon as "
       "it arrives. When you type commands at a terminal, a failure does not end the session. "
-      "Script files may use the text encoding and line endings of any operating system.\n"
+      "Script files must be UTF-8, and may have the line endings of any operating system.\n"
       "If no commands are given, a peer that has no terminal or is in the background runs as a "
       "daemon. In that case it does not read standard input. It registers, unless `--manual` is "
       "set, and serves files until it receives a signal.",
