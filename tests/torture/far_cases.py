@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """far_cases.py: teams in which the answer depends on a machine that is $FAR_MS away, each with and without a key."""
+import collections
 import json
 import re
 import subprocess
@@ -7,6 +8,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 
+import far_network
 import team_model as model
 import teams
 from team_model import CUT, RIGHT, ROUTERS
@@ -66,6 +68,20 @@ def get_replaces_a_cut_copy_and_leaves(lab):
     run = two_offices(lab)
     require(run("get", str(A)).returncode == 0 and lab.library("new")[A] == RIGHT, "the cut copy stays")
     require(lab.newcomer.ip not in run("peers").stdout, "it stays listed")
+
+
+def last_list_needs_no_new_connection(lab):
+    run = begin(lab, [FAR], [(FAR, machine({A: RIGHT, B: RIGHT}))])
+    route, sent = lab.network.route, collections.defaultdict(bytes)
+
+    def record(sender, packet):
+        sent[far_network.end_of(packet, far_network.SOURCE)] += packet
+        return route(sender, packet)
+
+    lab.network.route = record
+    require(run("get", "all").returncode == 0, "lacking")
+    is_reused = any(re.search(b"REGISTER .*PQUERY ", stream, re.DOTALL) for stream in list(sent.values()))
+    require(is_reused or lab.team.has_key, "each PQUERY has a connection of its own")  # TLS hides the methods
 
 
 def far_list_is_found(lab):
@@ -137,6 +153,7 @@ def whole_copy_behind_nat_wins(lab, wish, trusts=False):
 
 CASES = (second_server_is_heard, search_beside_a_small_library, get_all_asks_both_servers, far_list_is_found,
          get_replaces_a_cut_copy_and_leaves, far_holders_vote, last_of_many_updates_is_named,
+         last_list_needs_no_new_connection,
          remembered_peers_do_not_replace_a_far_server, far_list_judges_the_copy_that_is_read,
          *(partial(whole_copy_behind_nat_wins, wish=wish) for wish in (str(A), "all")),
          partial(whole_copy_behind_nat_wins, wish="all", trusts=True),

@@ -43,7 +43,7 @@ struct server_state {
     enum di_err last_error; /* why the last call got no response, or DI_OK */
     bool is_outage_reported;
     bool has_low_latency;     /* at least one connection had a short round-trip time */
-    struct client *idle_conn; /* an open connection to reuse for REGISTER and LEAVE, or NULL */
+    struct client *idle_conn; /* an open connection that no request is using, or NULL */
     int64_t idle_since_us;
 };
 
@@ -242,23 +242,40 @@ bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_R
 }
 
 /*
- * Sends the request to the address `rs`, over l->idle_conn if possible, or else over a new
- * connection. Sets *was_kept if the response arrived over l->idle_conn. Only the server's registrar
- * thread sends REGISTER and LEAVE, so that field needs no lock.
+ * Takes l->idle_conn if the request may use it, and otherwise returns NULL. A first PQUERY leaves
+ * it to the REGISTER that is sent at the same time, and a long poll would occupy it.
  */
-static enum di_err call_address(struct client_env *client_env, struct server_state *l,
-                                const struct addr *rs, const struct wire_request *request,
+static struct client *borrow_idle_conn(struct rs_client *c, struct server_state *l,
+                                       const struct addr *rs, const struct wire_request *request)
+{
+    const bool may_reuse = request->method == WIRE_REGISTER || request->method == WIRE_LEAVE ||
+                           (request->since_version.n > 0 && request->wait_s == 0);
+    struct client *conn = NULL;
+    lock_acquire(&c->lock);
+    if (may_reuse && l->idle_conn != NULL && addr_equal(client_remote(l->idle_conn), rs) &&
+        clock_mono_us() < l->idle_since_us + IDLE_CONN_MAX_US) {
+        conn = l->idle_conn;
+        l->idle_conn = NULL;
+    }
+    lock_release(&c->lock);
+    return conn;
+}
+
+/*
+ * Sends the request to the address `rs`, over l->idle_conn if possible, or else over a new
+ * connection. Sets *was_kept if the response arrived over l->idle_conn.
+ */
+static enum di_err call_address(struct rs_client *c, struct server_state *l, const struct addr *rs,
+                                const struct wire_request *request,
                                 const struct call_limits *limits, struct reply *out, bool *was_kept)
 {
+    struct client *conn = borrow_idle_conn(c, l, rs, request);
     enum di_err err = DI_CLOSED;
-    const bool may_reuse = request->method == WIRE_REGISTER || request->method == WIRE_LEAVE;
-    const bool has_connection =
-        may_reuse && l->idle_conn != NULL && addr_equal(client_remote(l->idle_conn), rs);
-    if (has_connection && clock_mono_us() < l->idle_since_us + IDLE_CONN_MAX_US)
-        err = client_call(client_env, rs, request, limits, &l->idle_conn, out);
+    if (conn != NULL)
+        err = client_call(&c->env->client_env, rs, request, limits, &conn, out);
     *was_kept = err == DI_OK;
     if (err == DI_CLOSED)
-        err = client_call(client_env, rs, request, limits, NULL, out);
+        err = client_call(&c->env->client_env, rs, request, limits, NULL, out);
     return err;
 }
 
@@ -313,10 +330,13 @@ static enum di_err try_all_addresses(struct rs_client *c, size_t server,
         if (limits->first_byte_deadline_us != 0)
             until.first_byte_deadline_us = clock_mono_us() + prompt_us;
         bool was_kept = false;
-        err = call_address(&env->client_env, l, &rs[i], request, &until, out, &was_kept);
+        err = call_address(c, l, &rs[i], request, &until, out, &was_kept);
         const bool is_back = record_outcome(c, l, err, out);
-        if (was_kept)
+        if (was_kept) {
+            lock_acquire(&c->lock);
             l->idle_conn = reply_detach(out);
+            lock_release(&c->lock);
+        }
         if (is_back)
             report_recovery(c, server);
         if (err == DI_OK)

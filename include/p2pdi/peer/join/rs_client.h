@@ -82,7 +82,7 @@ enum di_err rs_report_server_error(struct rs_client *c, size_t server, const cha
                                    enum di_err err);
 /*
  * Marks the servers connected in `kept` (reply_detach) as responsive. Takes ownership of the
- * high-latency connections, removing them from `kept`, to reuse them for REGISTER and LEAVE.
+ * high-latency connections, removing them from `kept`, to reuse them for later requests.
  * Returns whether every server has responded.
  */
 bool rs_client_adopt_connections(struct rs_client *c, struct client *kept[PEER_RS_MAX]);
