@@ -38,3 +38,18 @@ ended a 0
 say stranger quit
 ended stranger 0
 has_not stranger.err 10.9.0.77
+
+# A mirror that gets a new address on the same network continues, without waiting for its old connections.
+start_there rs rs --listen :7000 --state "$work/second.state" --json
+event rs listening
+start_there team peer --batch --json --rs 10.9.0.2:7000 --listen :20001 --share team.rfcs --state "$work/team.state"
+offer team 2
+start m mirror -v --rs 10.9.0.2:7000 --share m.rfcs --state "$work/m.state"
+says m.err 'offer: 2 RFCs'
+ip address del 10.9.0.77/24 dev v0
+ip address add 10.9.0.78/24 dev v0
+document team.rfcs 8604
+eventually test -e m.rfcs/rfc8604.txt
+kill -TERM "${pid[m]}"
+ended m 143
+has_not m.err '20001: timed out'
