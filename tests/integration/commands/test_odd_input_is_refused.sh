@@ -121,6 +121,7 @@ for form in UTF-16 UTF-16LE UTF-16BE UTF-32 WINDOWS-1252; do
     install -D saved.txt converted/p2pdi/config
     XDG_CONFIG_HOME=$work/converted expect 2 saved peer --print-config
     has saved.err 'it is not UTF-8'
+    has_not saved.err 'try:'
 done
 {
     printf 'get '
