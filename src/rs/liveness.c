@@ -22,7 +22,9 @@
 #define INTERVAL_US (40 * CLOCK_US_PER_S)
 #define CONNECT_TIMEOUT_US (3 * CLOCK_US_PER_S)
 #define SUSPECTS_MAX 64 /* maximum number of concurrent probes */
-#define CHECKED_MAX 16  /* size of the cache in struct address_check */
+/* A peer on the same network finds the server's new address within this time. */
+#define MOVED_US (90 * CLOCK_US_PER_S)
+#define CHECKED_MAX 16 /* size of the cache in struct address_check */
 
 struct liveness {
     struct rs *rs;
@@ -110,6 +112,8 @@ static bool check_local_addr(void *arg, const struct peer_record *r)
     struct peer_record changed;
     if (!addr_equal(&a->addr, &r->local_addr))
         *a = (struct checked_address){r->local_addr, net_has_lost_address(&r->local_addr)};
+    if (a->is_lost)
+        g->moved_until_us = clock_mono_us() + MOVED_US;
     if (a->is_lost == r->is_away)
         return true;
     peer_index_set_away(g->index, &r->cookie_digest, a->is_lost);

@@ -59,7 +59,8 @@ static void record_unreached_servers(struct get_job *job, enum di_err query_err)
         rs_client_name(g->rs, 0, gaps->unresponsive_servers[0].name,
                        sizeof(gaps->unresponsive_servers[0].name));
     }
-    gaps->dead_count = registrar_count_dead_peers(g->registrar, &gaps->dead_example);
+    gaps->dead_count =
+        registrar_count_dead_peers(g->registrar, &gaps->dead_example, &gaps->may_dead_be_alive);
 }
 
 /* ---- peers ----------------------------------------------------------------------------------- */

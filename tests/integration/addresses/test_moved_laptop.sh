@@ -44,6 +44,9 @@ ip address del 10.7.0.1/24 dev v0
 # For the server, only the address at which the colleague reached it counts, even if that is a secondary one.
 move 10.9.0.1 10.9.0.50
 eventually omits_colleague
+expect 1 get get all --share got --state "$work/got.state"
+has get.err '10.9.0.2' 'the server has just changed its address'
+[[ -e got/rfc10.txt ]] || fail "the live peer's RFC is missing"
 ip address add 10.9.0.1/24 dev v0
 eventually lists_colleague
 restart_server
