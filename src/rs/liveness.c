@@ -132,6 +132,7 @@ static void check_local_addrs(struct registry *g)
     if (net_keys_are_used())
         return;
     lock_acquire(&g->lock);
+    g->moved_until_us = 0; /* a lost address may have come back */
     peer_index_walk(g->index, PEER_WALK_ACTIVE, clock_mono_us(), clock_wall_s(), check_local_addr,
                     &(struct address_check){.registry = g});
     lock_release(&g->lock);

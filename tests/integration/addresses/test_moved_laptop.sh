@@ -49,6 +49,12 @@ has get.err '10.9.0.2' 'the server has just changed its address'
 [[ -e got/rfc10.txt ]] || fail "the live peer's RFC is missing"
 ip address add 10.9.0.1/24 dev v0
 eventually lists_colleague
+exec 8<>/dev/tcp/127.0.0.1/65423
+printf 'PQUERY P2P-DI/1.0\r\nConnection: close\r\n\r\n' >&8
+cat <&8 >list
+exec 8>&-
+has list 10.9.0.2
+has_not list Moved # the address is back, so a dead peer must not make get fail
 restart_server
 lists_colleague || fail 'the colleague is not listed after a restart'
 ip address del 10.9.0.1/24 dev v0
