@@ -342,8 +342,11 @@ static enum di_err request_and_wait(struct registrar *r, bool is_wanted, enum le
 
 enum di_err registrar_register(struct registrar *r, int64_t timeout_us)
 {
-    if (r->env->cfg.is_download_only)
+    if (r->env->cfg.is_download_only) {
+        log_write(LOG_WARN, "this peer is download-only and does not register; to share your "
+                            "library, restart the peer with --rs HOST");
         return DI_ACCESS;
+    }
     enum di_err err = request_and_wait(r, true, TARGET_REREGISTER, timeout_us,
                                        "registration failed (will retry)");
     return rs_report_error(r->rs, "registration failed", err);

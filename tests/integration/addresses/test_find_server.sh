@@ -176,8 +176,9 @@ document away.rfcs 8602
 on gamma start holder peer --json --rs 10.9.0.1:7000 --share away.rfcs --state "$work/holder.state"
 event holder registered
 with_factor 1 answers no n "peer -c 'get 8602'"
-answers private n 'peer -c status'
+answers private n "peer -c 'status; register'"
 has private.screen 'listening 127.0.0.1:' # other machines cannot read the library
+has private.screen 'does not register'    # or a later server here would list an unreachable peer
 answers none '' 'get 8602' # Enter alone
 [[ ! -e own.rfcs/rfc8602.txt ]] || fail 'a server that was declined is used'
 at alpha curl -fsS --noproxy '*' -o records http://10.9.0.1:7000/
