@@ -127,6 +127,10 @@ rs=$(<server.log)
 listed() { printf '127.0.0.1\t%d\t1\t7000\t%d\t1\t2026-01-01T00:00:00Z\tyes\tunknown\t\t%s\n' "$1" "${2#*:}" "$3"; }
 listed 1 "$at" 1 >rows
 row 'no live peer' '"dead":1' all
+{ listed 1 "$at" 1 && listed 2 "$anna" ''; } >rows
+touch moved
+row 'has changed its address' 'just changed its address' all
+rm moved
 listed 1 "$at" '' >rows
 start cut get all --json --rs "$rs" "${own[@]}"
 event cut start
