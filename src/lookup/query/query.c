@@ -272,7 +272,7 @@ static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i,
     const struct query_piece *p = &pieces[i];
     struct slice word = p->text;
     if (i + 1 < count && is_operator(p, "NOT") && !is_question &&
-        (i == 0 || !can_be_negated(p - 1)))
+        (i == 0 || !can_be_negated(&pieces[i - 1])))
         return !p[1].is_quoted && is_lower_case_word(p[1].text) ? 2 : 0;
     if (i == 0 || word.p[-1] != ' ' || !slice_strip_prefix(&word, SLICE("-")))
         return 0;
