@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MACHINE_POLL_MS 2000
 #define CLOCK_JUMP_US 1000000 /* smaller steps are ordinary clock adjustments */
 
 const int system_send_more = 0;
@@ -247,18 +246,19 @@ int machine_watch_start(struct machine_watch *w)
     return 0;
 }
 
-bool machine_watch_wait(struct machine_watch *w, int end_fd, bool *woke)
+bool machine_watch_wait(struct machine_watch *w, int settle_ms, int end_fd, bool *woke)
 {
+    struct pollfd end = {.fd = end_fd, .events = POLLIN};
+
     for (;;) {
         const struct machine_watch before = *w;
-        const int ready =
-            poll(&(struct pollfd){.fd = end_fd, .events = POLLIN}, 1, MACHINE_POLL_MS);
+        const int ready = poll(&end, 1, 2 * settle_ms);
 
         if (ready > 0 || (ready < 0 && errno != EINTR))
             return false;
         read_machine_state(w);
         *woke = llabs(w->wall_offset_us - before.wall_offset_us) > CLOCK_JUMP_US;
         if (*woke || w->address_hash != before.address_hash)
-            return true;
+            return poll(&end, 1, settle_ms) <= 0;
     }
 }

@@ -141,6 +141,16 @@ static void emit_or_defer(struct membership *m, struct peer_event ev)
         emit(m->registrar->env, ev);
 }
 
+/* Lets the commands beside this peer follow a discovered server to a new address. */
+static void publish_server(const struct registrar *r, const struct addr *rs)
+{
+    char text[ADDR_TEXT_SIZE];
+    if (r->env->cfg.running_marker_fd == NULL)
+        return;
+    addr_format(rs, text);
+    state_running_replace_servers(*r->env->cfg.running_marker_fd, text);
+}
+
 static enum di_err accept_registration(struct membership *m, const struct wire_request *q,
                                        const struct reply *reply)
 {
@@ -156,6 +166,7 @@ static enum di_err accept_registration(struct membership *m, const struct wire_r
     if (!head->has_ttl || head->ttl_s == 0)
         return warn_bad_response(from, "REGISTER: the TTL field is missing or 0");
     save_cookie(m, head->cookie);
+    publish_server(r, from);
     enum wire_reachable reachable = parse_reachable(head->reachable);
     const bool serves_by_tunnel = q->allows_tunnels && head->tunnel_tag != 0;
     bool silent = false;
@@ -349,6 +360,8 @@ enum di_err rs_request_keepalive(struct membership *m, int64_t deadline_us)
         err = reply_warn_unexpected(&reply, client_remote(reply.client), "KEEP-ALIVE");
     if (status == 401)
         registrar_forget_cookie(m, q.cookie, &reply.body);
+    if (status == 200)
+        publish_server(m->registrar, client_remote(reply.client));
     adopt_tether(m, &q, &reply);
     reply_fini(&reply);
     if (err != DI_OK)

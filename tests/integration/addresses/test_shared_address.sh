@@ -13,13 +13,16 @@ offering_both c 8601
 for name in first second; do
     listen=10.9.0.2:20001
     [[ $name == first ]] || listen=127.0.0.1:20001
-    start_there "$name" peer --batch --json --rs "$rs" --listen "$listen" --share "$name.rfcs" --state "$work/$name.state"
+    start_there "$name" peer --batch --json --trace --rs "$rs" --listen "$listen" --share "$name.rfcs" --state "$work/$name.state"
     event "$name" listening
     say "$name" register
     event "$name" registered
     say "$name" keepalive status # the status comes once the server knows that this program runs
     event "$name" status
 done
+# The server asks who is at the listed peer's address, and the other peer responds.
+ip address add 172.17.0.1/16 dev lo
+says first.err 'Cookie-Tag: no'
 # Each change of the list reaches both at once.
 say first sync
 say second sync
@@ -35,3 +38,4 @@ ended second 0
 event first registered
 expect 0 peers peers --rs "$rs"
 has peers.log 10.9.0.2
+has_not_yet rs.err left 'was replaced'

@@ -17,7 +17,7 @@ digest() { sha256sum | cut -c1-64; }
 # times_of FILE SEPARATOR: prints its mtime and ctime in nanoseconds.
 times_of() { stat -c "%.9Y$2%.9Z" "$1" | tr -d .; }
 
-echo 'records.db, without and with the table reached, and cookie'
+echo 'records.db of version 1, and cookie'
 document a.rfcs 8601
 now=$(date +%s)
 for reached in '' 'CREATE TABLE reached (cookie BLOB PRIMARY KEY, ip BLOB NOT NULL, port INTEGER NOT NULL,
@@ -114,8 +114,12 @@ has unmounted.err 'not mounted'
 echo companions
 document listed 8601
 printf '[{"errata_id":"7","doc-id":"RFC8601","errata_status_code":"Verified","update_date":"2020-01-02 00:00:00"}]' >listed/errata.json
-expect 0 scanned peer -c 'wait rfcs 1 timeout 60' --share listed --rs "$rs" --listen 127.0.0.1:0
-cmp "$(grep -l errata.json "$state"/peer-*/companions)" - <<END
-1
+for _ in new outdated; do
+    expect 0 scanned peer -c 'wait rfcs 1 timeout 60' --share listed --rs "$rs" --listen 127.0.0.1:0
+    editions=$(grep -l errata.json "$state"/peer-*/companions)
+    cmp "$editions" - <<END
+2
 errata.json $(stat -c %s listed/errata.json) $(times_of listed/errata.json ' ') 1577923200 1 $(digest <listed/errata.json)
 END
+    sed -i '1s/2/1/; s/ 1577923200 1 / 1577923200 2 /' "$editions" # version 1 counted repeated entries
+done

@@ -1,4 +1,4 @@
-/* At which of its addresses a peer is reached (PROTOCOL.md, "Several addresses"). */
+/* At which of its addresses a peer is reached (PROTOCOL.md, "Tunnels"). */
 /* ld: -Wl,--wrap=clock_mono_us,--wrap=clock_wall_s,--wrap=cond_wait_until,--wrap=connect */
 #include "../../support/test.h"
 #include "../canned.h"

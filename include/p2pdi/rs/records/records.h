@@ -30,11 +30,11 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
  * Calls `visit` for each record, in ascending order of peer id. Call this function before the first
  * record_store_put. A record's ttl_s comes from its stored expiry, and is between 0 and 7200.
  *
- * First grants a grace period to the peers that were active when the server stopped (PROTOCOL.md
- * "After a restart"). Then deletes the records that have been inactive for PEER_WINDOW_S. If more
- * than keep_max records are left, deletes the inactive records with the lowest ids. The record with
- * the highest id stays, so that no id is given twice. After a failure nothing has changed on the
- * disk.
+ * First migrates an older file, and grants a grace period to the peers that were active when the
+ * server stopped (PROTOCOL.md "After a restart"). Then deletes the records that have been inactive
+ * for PEER_WINDOW_S. If more than keep_max records are left, deletes the inactive records with the
+ * lowest ids. The record with the highest id stays, so that no id is given twice. After a failure
+ * nothing has changed on the disk.
  */
 enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t keep_max,
                               enum di_err (*visit)(void *arg, const struct stored_record *r),
