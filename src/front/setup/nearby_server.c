@@ -98,16 +98,19 @@ static void explain_how_to_configure(struct events *e, const char *rs)
 }
 
 /* Asks whether the command may use a discovered server, whose peers may be strangers. */
-static bool confirm_server(const struct cmd_context *w, struct events *e, const char *rs)
+static bool confirm_server(const struct cmd_context *w, struct events *e, const char *rs,
+                           const struct discovered_servers *found)
 {
     if (!w->host->can_prompt) {
         events_info(e,
                     "not using the registration server found on the local network; specify --rs %s "
                     "or --discover to %s",
                     shell_word(rs, "HOST").text, describe_use(w));
+        list_other_servers(e, found);
         return false;
     }
     events_info(e, "Found a registration server on the local network: %s", rs);
+    list_other_servers(e, found);
     if (w->needs->library == LIBRARY_FILLED)
         events_info(e, "Your library is %s", w->library);
     events_info(e, "Do you want to %s? [y/N]", describe_use(w));
@@ -135,11 +138,14 @@ void nearby_server_discover(struct cmd_context *w, struct events *e)
     f->has_run_discovery = true;
     if (found.count > 0) {
         addr_format(&found.addrs[0], f->discovered_server);
-        if (w->accepts_discovered_server || w->needs->may_ask_any_server)
+        f->has_several_servers = found.count > 1;
+        if (w->accepts_discovered_server || w->needs->may_ask_any_server) {
             events_info(e, "using the registration server %s, found on the local network",
                         f->discovered_server);
-        else
-            f->has_approved_server = confirm_server(w, e, f->discovered_server);
+            list_other_servers(e, &found);
+        } else {
+            f->has_approved_server = confirm_server(w, e, f->discovered_server, &found);
+        }
     } else if (signals_exit_code() == 0 && w->needs->needs_server) {
         events_info(e,
                     "no registration server found on this machine or the local network (tried %s "
@@ -153,5 +159,4 @@ void nearby_server_discover(struct cmd_context *w, struct events *e)
     if (w->needs->peer.is_main_peer && w->accepts_discovered_server)
         snprintf(f->discovered_server, sizeof(f->discovered_server), "%s", FIND_ANY);
     cmd_context_update(w);
-    list_other_servers(e, &found);
 }

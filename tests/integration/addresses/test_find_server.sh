@@ -143,6 +143,15 @@ event second listening
 says second.err 'on other machines: p2pdi peer --rs 10.9.0.3'
 hears_both() { on beta expect 0 two peers && grep -q 'other servers also responded' two.err; }
 eventually hears_both
+# The question names both servers, and the hint after a refusal recommends neither.
+asks_about_both() {
+    printf 'n\n' | script -qec "$work/beta get 8602 --share new.rfcs --state $work/get.state" /dev/null >question || true
+    grep -q 'other servers also responded' question
+}
+eventually asks_about_both
+sed '/Do you want/q' question >before-answer
+has before-answer 10.9.0.1 10.9.0.3 '[y/N]'
+has question 'add --rs HOST'
 on gamma expect 0 here peers
 has_not here.err 'network'
 kill -TERM "${pid[second]}"
@@ -211,3 +220,14 @@ event willing registered
 has willing.err 'is responding again'
 on gamma expect 0 status status --state "$work/willing.state"
 has status.log 'using the server 10.9.0.2:7001' 'http://'
+
+# The server moves to another port but keeps its records, so the peer only renews. The commands beside the peer follow it.
+kill -TERM "${pid[moved]}"
+ended moved 143
+on beta start moved rs --listen :7002 --state "$work/moved.state" --json
+event moved listening
+follows_server() {
+    on gamma expect 0 status status --state "$work/willing.state"
+    contains status.log 'using the server 10.9.0.2:7002'
+}
+eventually follows_server

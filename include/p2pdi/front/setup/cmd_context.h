@@ -78,6 +78,7 @@ struct host_state {
 
     bool has_run_discovery;                 /* the local network was searched for a server */
     char discovered_server[ADDR_TEXT_SIZE]; /* the discovered server, or "" */
+    bool has_several_servers;               /* other servers responded too */
     bool has_approved_server;               /* the user has agreed to use the discovered server */
 };
 
