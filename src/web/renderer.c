@@ -17,7 +17,7 @@
  */
 #define REFRESH_PAUSE_FACTOR 40
 #define REFRESH_PAUSE_MIN_US (2 * CLOCK_US_PER_S)
-#define REFRESH_PAUSE_MAX_US (30 * CLOCK_US_PER_S)
+#define REFRESH_PAUSE_MAX_US (5 * CLOCK_US_PER_S)
 
 static bool is_cancelled(void *arg)
 {
