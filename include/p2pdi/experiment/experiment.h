@@ -35,8 +35,8 @@ struct experiment_config {
     uint64_t size_bytes;   /* size of each generated document; 0: realistic RFC sizes */
     /* Time limit of a run, before the allowance for slow links is added; 0: WAIT_EXPERIMENT_RUN. */
     int64_t timeout_s;
-    uint64_t up_bps; /* each peer's upload limit in bytes/s; 0: derived from centralised_target_s */
-    /* Without up_bps, limits uploads so that a centralised run takes this long; 0: no limit. */
+    uint64_t up_bps; /* each peer's upload limit in bytes/s; 0: no limit */
+    /* If not 0, raises up_bps to the rate at which a centralised run takes this long. */
     int64_t centralised_target_s;
     bool
         should_record; /* record the indexes and protocol messages after the first run's timed part */
@@ -47,8 +47,10 @@ struct experiment_config {
     void *arg;
 };
 
-/* Initialises cfg with the defaults, which select all tasks. */
+/* Initialises cfg with the defaults, which select all tasks and no upload limit. */
 void experiment_config_init(struct experiment_config *cfg);
+/* Selects an upload limit that suits the documents and makes the peers' links the bottleneck. */
+void experiment_config_derive_limit(struct experiment_config *cfg);
 /*
  * Initialises cfg for the demo: the centralised, best-case and swarm tasks with generated
  * documents. The document count and link rates make the runs slow enough to watch.
@@ -70,6 +72,8 @@ enum di_err experiment_open(const struct experiment_config *cfg, struct experime
  * NULL.
  */
 void experiment_close(struct experiment_runner *runner, const char *error);
+/* Returns each peer's upload limit in bytes per second, or 0 if there is none. */
+uint64_t experiment_up_bps(const struct experiment_runner *runner);
 /* Replaces interrupt_fd, on_progress and arg in the runner's configuration. */
 void experiment_set_observer(struct experiment_runner *runner, int interrupt_fd,
                              experiment_progress_fn *on_progress, void *arg);

@@ -9,6 +9,8 @@
 #define NEAR_BOUND_PERCENT 150
 /* A run that takes less than this percentage of its bound is not attributed to the link rates. */
 #define BELOW_BOUND_PERCENT 90
+/* A run that takes longer than this percentage of its bound was not limited mainly by the links. */
+#define FAR_ABOVE_BOUND_PERCENT 200
 
 static bool is_comparable_to_centralised(const struct experiment *e, enum experiment_task task)
 {
@@ -197,7 +199,8 @@ static void put_network_effects(struct page *p, const struct experiment *e)
         put_fair_repeat_advice(p, e);
 }
 
-void put_verdict(struct page *p, const struct experiment *e)
+/* Answers the experiment's question. Returns false if there is nothing to compare. */
+static bool put_answer(struct page *p, const struct experiment *e)
 {
     size_t compared = 0, wins = 0, losses = 0;
 
@@ -226,10 +229,28 @@ void put_verdict(struct page *p, const struct experiment *e)
     else
         page_printf(p, "Answer: neither approach was clearly faster.");
     page_paragraph(p);
+    return compared > 0;
+}
+
+static bool has_run_far_above_bound(const struct experiment *e)
+{
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
+        if (e->runs[t] != NULL && experiment_run_duration_us(e->runs[t]) * 100 >
+                                      e->runs[t]->lower_bound_us * FAR_ABOVE_BOUND_PERCENT)
+            return true;
+    return false;
+}
+
+void put_verdict(struct page *p, const struct experiment *e)
+{
+    const bool is_answered = put_answer(p, e);
+
     /* In the text report the comparisons come last, so describe the network effects here too. */
     if (p->format == PAGE_TEXT)
         put_network_effects(p, e);
-    if (compared > 0 && e->up_bps == 0 && e->computer_count == 0) {
+    if (!is_answered || e->computer_count > 0)
+        return;
+    if (e->up_bps == 0) {
         page_printf(
             p, "No link was rate-limited, so this single-machine experiment measures processor "
                "speed, disk speed and waiting time rather than the network. ");
@@ -238,6 +259,36 @@ void put_verdict(struct page *p, const struct experiment *e)
                         "Use --up 1m to simulate an uplink for each peer, or --machines 6 to use "
                         "real links.");
         page_paragraph(p);
+    } else if (has_run_far_above_bound(e)) {
+        page_printf(p,
+                    "At least one run took more than twice its theoretical minimum, so it measures "
+                    "processor speed, disk speed and waiting time more than the network. ");
+        if (!p->is_saved_report)
+            page_printf(p, "Use a lower --up or fewer --peers.");
+        page_paragraph(p);
+    }
+}
+
+void put_demo_answer(struct page *p, const struct experiment *e)
+{
+    if (e->runs[EXPERIMENT_CENTRALISED] == NULL || experiment_completed_count(e) < 2)
+        return;
+    put_answer(p, e);
+
+    const int64_t central_us = run_totals(e, EXPERIMENT_CENTRALISED).slowest_us;
+
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
+        if (!is_comparable_to_centralised(e, t))
+            continue;
+
+        const int64_t us = run_totals(e, t).slowest_us;
+
+        if (us > central_us)
+            buf_printf(p->out, "%s took %s times as long as the centralised case.\n",
+                       arrangement_name(t), ratio_text(us, central_us).s);
+        else
+            buf_printf(p->out, "%s was %s times as fast as the centralised case.\n",
+                       arrangement_name(t), ratio_text(central_us, us).s);
     }
 }
 

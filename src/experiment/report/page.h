@@ -61,8 +61,10 @@ void put_time_sums(struct page *p, const struct experiment *e);
 #define PAGE_TITLE "Which is faster: one server or peer-to-peer?"
 /* States the experiment's question, and whether the experiment is incomplete. */
 void put_experiment_question(struct page *p, const struct experiment *e);
-/* Answers the experiment's question in one sentence, and warns if no link was limited. */
+/* Answers the experiment's question in one sentence, and warns if the links were not the bottleneck. */
 void put_verdict(struct page *p, const struct experiment *e);
+/* Answers the question for the demo, with ratios but no times. Text pages only. */
+void put_demo_answer(struct page *p, const struct experiment *e);
 /*
  * Compares each task with the centralised one, unless the latter did not run or tunnels made the
  * comparison unfair. Also describes the network's effects.

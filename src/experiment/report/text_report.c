@@ -60,6 +60,10 @@ void report_brief(struct buf *out, const struct experiment *e)
     page_init(&p, out, PAGE_TEXT);
     page_heading(&p, PAGE_TITLE);
     put_summary_table(&p, e);
+    if (e->up_bps != 0) {
+        page_printf(&p, "In this experiment, %s.", link_limits_text(e).s);
+        page_paragraph(&p);
+    }
     put_verdict(&p, e);
     page_fini(&p);
 }
@@ -87,37 +91,33 @@ static void put_tasks(struct buf *out, const struct experiment *e)
     }
 }
 
-void report_demo_summary(struct buf *out, const struct experiment *e, const char *program)
+void report_demo_summary(struct buf *out, const struct experiment *e, const char *program,
+                         bool lists_times)
 {
     static const struct {
         const char *arguments, *description;
     } next[] = {
-        {"experiment --up 1m --out R", "run all tasks, with tables and plots"},
+        {"experiment --out R", "run all tasks, with tables and plots"},
         {"rs", "start a registration server"},
         {"peer --share rfcs", "share ./rfcs (f: search, Enter: read)"},
         {"get 90001 --share mine", "download a document into ./mine"},
     };
+    char rate[TEXT_HUMAN_SIZE];
     struct page p;
 
     page_init(&p, out, PAGE_TEXT);
+    text_format_bytes(e->up_bps, rate);
     buf_printf(out,
-               "What you saw: a registration server and %zu peers, all running on this machine.\n"
-               "Peers downloaded %zu document%s each (out of %s):\n",
-               e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s",
-               e->documents_description);
-    put_tasks(out, e);
+               "What you saw: a registration server and %zu peers, all on this machine.\n"
+               "Peers downloaded %zu document%s each, with uploads limited to %s/s.\n",
+               e->peer_count, e->files_per_peer, e->files_per_peer == 1 ? "" : "s", rate);
+    if (lists_times)
+        put_tasks(out, e);
     put_interrupted_run(&p, e);
-    if (e->up_bps != 0) {
-        char rate[TEXT_HUMAN_SIZE];
-
-        text_format_bytes(e->up_bps, rate);
-        buf_printf(out, "\nEach peer was limited to %s per second to make the transfers visible.\n",
-                   rate);
-    }
-    put_comparisons(&p, e);
+    put_demo_answer(&p, e);
     page_fini(&p);
     buf_append_str(out,
                    "\nWhat to try next (run each of the last three in a separate terminal):\n");
     for (size_t i = 0; i < sizeof(next) / sizeof(next[0]); i++)
-        buf_printf(out, "  %s %-26s  %s\n", program, next[i].arguments, next[i].description);
+        buf_printf(out, "  %s %-22s  %s\n", program, next[i].arguments, next[i].description);
 }

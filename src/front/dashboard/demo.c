@@ -157,11 +157,15 @@ static void experiment_main(void *arg)
 
     buf_init(&text, (size_t)64 << 10);
     if (stays_open)
-        report_demo_summary(&text, d->out, host_program_name());
+        report_demo_summary(&text, d->out, host_program_name(), false);
     lock_acquire(&d->screen.lock);
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays_open)
         s->comparison = shared_text_new(buf_slice(&text));
+    /* The bars get the report's times, which are more exact than those of the progress. */
+    for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
+        if (d->out->runs[t] != NULL)
+            s->duration_us[t] = experiment_run_duration_us(d->out->runs[t]);
     s->is_running = false;
     d->screen.is_finished = !stays_open; /* close, so the error or report can be printed */
     snap_builder_mark_changed(&d->screen.board);

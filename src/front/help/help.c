@@ -72,7 +72,8 @@ struct option_text {
 /* Descriptions of options that have a different meaning for a particular command. */
 static const struct option_text description_overrides[] = {
     {OPT_UP, ON(RS), "limit total tunnel traffic to RATE bytes per second"},
-    {OPT_UP, ON(EXPERIMENT), "limit each peer's uploads to RATE bytes per second"},
+    {OPT_UP, ON(EXPERIMENT),
+     "limit each peer's uploads to RATE bytes per second, or 0 for no limit"},
     {OPT_TUNNEL, ON(RS), "relay connections for peers behind NAT or a firewall"},
     {OPT_LISTEN, ON(EXPERIMENT), "listen on this address when leading an experiment"},
     {0},
@@ -99,6 +100,9 @@ static const struct option_text default_texts[] = {
     {OPT_LIMIT, ON_ALL, "10, or fewer if the screen is too small"},
     {OPT_PRECOMPRESS, ON(PEER), "yes"},
     {OPT_PRECOMPRESS, ON(MIRROR), "no"},
+    {OPT_UP, ON(EXPERIMENT),
+     "the rate at which the centralised task takes about 8 seconds, but at least 100k; no limit "
+     "with --machines"},
     {OPT_UP, ON_ALL, "no limit"},
     {OPT_DOWN, ON_ALL, "no limit"},
     {OPT_WIFI, ON_ALL, "detect automatically"},

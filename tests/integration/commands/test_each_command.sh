@@ -67,10 +67,10 @@ start mirror mirror --json --rs "$rs" --listen 127.0.0.1:0 --share m.rfcs --stat
 for number in 8609 8610; do becomes "m.rfcs/rfc$number.txt" "source/rfc$number.txt"; done
 kill -TERM "${pid[mirror]}"
 ended mirror 143
-expect 0 experiment experiment --peers 2 --files 2
+expect 0 experiment experiment --peers 2 --files 2 --up 0
 has experiment.log ' the centralised case: it took '
 ended demo 0
-has demo.log ' the centralised case: it took '
+has demo.log ' as the centralised case'
 
 say b quit
 ended b 0

@@ -8,7 +8,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 build_preload peers.c
 mkdir logs tmp rfcs
 export TMPDIR=$work/tmp
-small=(experiment --peers 2 --files 1 --task "1,2")
+small=(experiment --peers 2 --files 1 --up 0 --task "1,2")
 said() { tr -s ' \n' ' ' <"$1" >one-line && has one-line "${@:2}"; }
 clean() {
     ! grep -qsaF "$work/tmp" /proc/[0-9]*/cmdline || fail 'processes are left'

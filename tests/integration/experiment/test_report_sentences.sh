@@ -11,7 +11,8 @@ while read -r -a settings; do
     python3 "$(dirname "$0")/../helpers/experiment/sentences.py" R
 done <<'END'
 --peers 2 --files 1 --size 2k
+--peers 2 --files 1 --size 2k --up 0
 --peers 2 --files 1 --size 2k --up 20k --repeat 2
 --peers 4 --files 12 --size 20k --up 4m
---peers 9 --files 16 --size 2k --task best
+--peers 9 --files 16 --size 2k --up 0 --task best
 END

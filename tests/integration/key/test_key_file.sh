@@ -93,7 +93,7 @@ has loop.err 'loop/p2pdi.key'
 cp damaged "$file"
 expect 2 bad peers --rs 127.0.0.1:1
 P2PDI_KEY=$file P2PDI_TRUST=SHA256:0ho+W9H8XZIOxwDzztrOneSp49y4pOMxe/LjgGLp/90 \
-    expect 0 lab experiment --task 1 --peers 2 --files 2
+    expect 0 lab experiment --task 1 --peers 2 --files 2 --up 0
 
 add 0 "$key" --key last
 expect 0 last key drop "$name" --key last

@@ -1,4 +1,4 @@
-/* The rates that the demo's screen shows, with a made-up experiment. */
+/* The rates and times that the demo's screen shows, with a made-up experiment. */
 /* ld: -Wl,--wrap=experiment_execute,--wrap=experiment_set_observer,--wrap=tui_run,--wrap=clock_mono_us */
 
 #include "../../support/test.h"
@@ -10,6 +10,7 @@
 #include "p2pdi/ui/tui/tui.h"
 
 #define LIMIT 4000000 /* bytes a second */
+#define REPORTED_US 7994999
 #define BATCH_US (400 * CLOCK_US_PER_MS)
 
 static experiment_progress_fn *on_progress;
@@ -42,12 +43,23 @@ void __wrap_experiment_set_observer(struct experiment_runner *lab, int interrupt
 enum di_err __wrap_experiment_execute(struct experiment_runner *lab, struct experiment *out,
                                       char *why)
 {
-    (void)out;
+    static struct experiment_run run = {.peer[1].elapsed_us = REPORTED_US};
+
     (void)why;
     (void)lab;
+    out->runs[EXPERIMENT_CENTRALISED] = &run;
     sem_post(&started);
     sem_wait(&watched);
     return DI_CANCELLED;
+}
+
+static int64_t bar_us(const struct tui_config *cfg)
+{
+    struct snapshot *s = cfg->get_snapshot(cfg->ctx);
+    const int64_t us = s->content.demo.duration_us[EXPERIMENT_CENTRALISED];
+
+    snapshot_unref(s);
+    return us;
 }
 
 /* A peer sends at its limit all the time. What it has sent becomes known in batches. */
@@ -79,10 +91,11 @@ enum di_err __wrap_tui_run(const struct tui_config *cfg, char *why)
     }
     assert_in_range(least, LIMIT / 10 * 8, LIMIT);
     sem_post(&watched);
+    WAIT_UNTIL(bar_us(cfg) == REPORTED_US);
     return DI_OK;
 }
 
-TEST(no_peer_seems_to_exceed_its_limit)
+TEST(no_peer_seems_to_exceed_its_limit_and_the_bars_end_at_the_reported_times)
 {
     static struct experiment out;
     char why[512] = "";

@@ -168,7 +168,6 @@ TEST_HERE(each_peer_is_told_what_it_may_send)
 
     setenv("FAKE_UP", "50000", 1);
     cfg.up_bps = 50000;
-    cfg.centralised_target_s = 1; /* what is asked for goes before what is worked out */
     assert_int_equal(experiment(), DI_OK);
     assert_int_equal(result.up_bps, 50000);
 }

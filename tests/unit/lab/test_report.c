@@ -100,7 +100,8 @@ TEST_HERE(a_small_run_is_reported_as_expected)
     snprintf(path, sizeof(path), "%s/demo.txt", dir);
     f = fopen(path, "we");
     assert_non_null(f);
-    report_demo_summary(&out, &sample, "./p2pdi");
+    sample.up_bps = 3900000;
+    report_demo_summary(&out, &sample, "./p2pdi", true);
     assert_int_equal(fwrite(buf_bytes(&out), 1, out.len, f), out.len);
     assert_int_equal(fclose(f), 0);
     if (getenv("UPDATE") != NULL)
@@ -182,13 +183,22 @@ TEST_HERE(a_demo_that_is_left_early_reports_the_tasks_that_ended)
     experiment_run_free(sample.runs[EXPERIMENT_BEST]);
     sample.runs[EXPERIMENT_BEST] = NULL;
     assert_int_equal(experiment_completed_count(&sample), 1);
-    report_demo_summary(&out, &sample, "./p2pdi");
+    report_demo_summary(&out, &sample, "./p2pdi", true);
     assert_non_null(strstr(text(), "\nTask 1, centralised: 10.0 ms until"));
     assert_null(strstr(buf_bytes(&out), "Task 2"));
     assert_null(strstr(buf_bytes(&out), "faster"));
     assert_null(strstr(buf_bytes(&out), "slower"));
     assert_null(strstr(buf_bytes(&out), "\n\n\n"));
     assert_non_null(strstr(buf_bytes(&out), "What to try next"));
+}
+
+TEST_HERE(the_demo_says_how_much_longer_a_slower_task_took)
+{
+    make_small();
+    sample.runs[EXPERIMENT_BEST]->peer[0].elapsed_us = 25000;
+    sample.run_durations_us[EXPERIMENT_BEST][0] = 25000;
+    report_demo_summary(&out, &sample, "./p2pdi", false);
+    assert_non_null(strstr(text(), "(best case) took 2.50 times as long as the centralised case."));
 }
 
 TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
@@ -206,7 +216,7 @@ TEST_HERE(an_interrupted_task_is_reported_as_far_as_it_came)
     assert_null(strstr(buf_bytes(&out), "slower than"));
     assert_null(strstr(buf_bytes(&out), "Answer:"));
     buf_clear(&out);
-    report_demo_summary(&out, &sample, "./p2pdi");
+    report_demo_summary(&out, &sample, "./p2pdi", true);
     assert_non_null(strstr(text(), "best case: interrupted after 5.00 ms\n"));
     assert_null(strstr(buf_bytes(&out), "\n\n\n"));
 }
@@ -220,6 +230,21 @@ static void assert_result_says(const char *words)
         *at = *at == '\n' ? ' ' : *at;
     if (strstr(text(), words) == NULL)
         fail_msg("no '%s' in: %s", words, buf_bytes(&out));
+}
+
+TEST_HERE(the_brief_report_states_the_limit_and_warns_if_it_was_not_the_bottleneck)
+{
+    make_small();
+    sample.up_bps = 1900000;
+    sample.runs[EXPERIMENT_CENTRALISED]->lower_bound_us = 9000;
+    sample.runs[EXPERIMENT_BEST]->lower_bound_us = 2100;
+    report_brief(&out, &sample);
+    assert_non_null(strstr(text(), "each peer sends at most 1.9 MB/s"));
+    assert_null(strstr(buf_bytes(&out), "more than twice"));
+    buf_clear(&out);
+    sample.runs[EXPERIMENT_BEST]->lower_bound_us = 2099;
+    report_brief(&out, &sample);
+    assert_non_null(strstr(text(), "more than twice its theoretical minimum"));
 }
 
 TEST_HERE(a_slower_task_took_so_many_times_as_long)

@@ -25,10 +25,11 @@ void report_brief(struct buf *out, const struct experiment *e);
 void report_guest_summary(struct buf *out, const struct experiment *e);
 
 /*
- * Writes the closing text of the demo: the finished tasks, of which there must be at least one, their
- * comparison, and commands to try next. `program` is the name by which the user called p2pdi.
+ * Writes the closing text of the demo: the times of the finished tasks if `lists_times`, the answer,
+ * and commands to try next. `program` is the name by which the user called p2pdi.
  */
-void report_demo_summary(struct buf *out, const struct experiment *e, const char *program);
+void report_demo_summary(struct buf *out, const struct experiment *e, const char *program,
+                         bool lists_times);
 
 /* ---- files ----------------------------------------------------------------------------------- */
 

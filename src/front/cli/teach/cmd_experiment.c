@@ -149,6 +149,8 @@ static enum cli_exit open_runner(struct experiment_session *s, struct experiment
     cfg->seed = options_number(o, OPT_SEED);
     cfg->size_bytes = options_number(o, OPT_SIZE);
     cfg->up_bps = options_number(o, OPT_UP);
+    if (o->command == COMMAND_EXPERIMENT && options_text(o, OPT_UP) == NULL && cfg->machines <= 1)
+        experiment_config_derive_limit(cfg);
 
     enum di_err err = experiment_open(cfg, &s->runner, &s->has_tmpdir_failed, s->why);
 
@@ -211,7 +213,7 @@ static void print_report(struct events *e, const struct experiment *x, bool is_d
         report_json_members(&out, x);
         event_json_end(&out);
     } else if (is_demo) {
-        report_demo_summary(&out, x, shell_word(host_program_name(), "p2pdi").text);
+        report_demo_summary(&out, x, shell_word(host_program_name(), "p2pdi").text, true);
     } else {
         report_text(&out, x, e->level == EVENTS_VERBOSE);
     }
@@ -491,6 +493,24 @@ static enum cli_exit join_experiment(struct experiment_session *s)
 
 /* ---- the commands ---------------------------------------------------------------------------- */
 
+/* Explains the upload limit of a single-machine experiment, unless the user has chosen a rate. */
+static void print_limit_notice(const struct experiment_session *s)
+{
+    char rate[TEXT_HUMAN_SIZE];
+
+    text_format_bytes(experiment_up_bps(s->runner), rate);
+    if (experiment_up_bps(s->runner) == 0)
+        events_info(
+            s->events,
+            "No rate limit is set, so this run measures only CPU and disk speed.\n"
+            "Use --up 1m to give each peer a slow link, or --machines 6 to use six computers.");
+    else if (options_text(s->options, OPT_UP) == NULL)
+        events_info(s->events,
+                    "Each peer's uploads are limited to %s/s, to simulate a network link.\n"
+                    "Use --up RATE to choose another limit, or --up 0 for none.",
+                    rate);
+}
+
 enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
 {
     const struct options *o = w->options;
@@ -519,10 +539,8 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
     if (dir != NULL && report_prepare_dir(dir, &made, s.why) != DI_OK)
         return fail_report_write(e, s.why);
     code = open_runner(&s, &cfg);
-    if (code == CLI_EXIT_OK && cfg.up_bps == 0 && cfg.machines <= 1 && !e->json)
-        events_info(
-            e, "No rate limit is set, so this run measures only CPU and disk speed.\n"
-               "Use --up 1m to give each peer a slow link, or --machines 6 to use six computers.");
+    if (code == CLI_EXIT_OK && cfg.machines <= 1 && !e->json)
+        print_limit_notice(&s);
     if (code == CLI_EXIT_OK)
         code = lead_experiment(&s, cfg.machines);
     experiment_close(s.runner, s.why);

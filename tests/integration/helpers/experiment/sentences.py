@@ -80,6 +80,9 @@ def answer():
     if not UP:
         yield ("No link was rate-limited, so this single-machine experiment measures processor speed, disk speed and "
                "waiting time rather than the network.")
+    elif any(run["slowest_us"] > 2 * run["bound_us"] for run in RUNS.values()):
+        yield ("At least one run took more than twice its theoretical minimum, so it measures processor speed, disk "
+               "speed and waiting time more than the network.")
     if REPEATS == 1:
         yield "Each arrangement was run only once, so a small difference may be due to chance."
 
