@@ -202,6 +202,21 @@ static void put_picture(struct vt *v)
 #define HOLDERS 5
 
 static struct vt rs, peers[HOLDERS + 1];
+/* The network namespaces that screenshot.sh has made for the peers. */
+static const char *const hosts[HOLDERS + 1] = {"alder", "birch", "cedar",
+                                               "hazel", "maple", "rowan"};
+
+/* Runs p2pdi in the host's network namespace, and under its host name. */
+static void run_on_host(struct vt *v, const char *host, const char *arguments)
+{
+    char command[400];
+
+    snprintf(command, sizeof(command),
+             "exec ip netns exec %s unshare --uts sh -c 'hostname $0 && exec \"$@\"' %s "
+             "\"$P2PDI\" %s --state $TMPDIR/%s",
+             host, host, arguments, host);
+    program_shell(v, ROWS, COLS, command);
+}
 
 /*
  * Do all holders send, are most documents here, and is the upload exactly at its limit? Reads the
@@ -220,7 +235,7 @@ static bool is_midway(struct vt *v, void *arg)
         continue;
     for (int row = 0; row < ROWS; row++) {
         vt_row(v, row, line);
-        if (strstr(line, "% peer") != NULL && strstr(line, "█") != NULL)
+        if (strstr(line, "%  peer") != NULL && strstr(line, "█") != NULL)
             bars++;
     }
     return bars == HOLDERS && vt_find(v, "known, 4") >= 0 && vt_find(v, "200 OK") >= 0 &&
@@ -231,14 +246,14 @@ int main(void)
 {
     struct vt *shown = &peers[HOLDERS];
 
-    assert_int_equal(programs_prepare(NULL), 0);
-    program_rs(&rs);
+    run_on_host(&rs, "server", "rs");
+    vt_wait(&rs, " active");
     for (int i = 0; i <= HOLDERS; i++) {
-        char name[32], options[64];
+        char arguments[128];
 
-        snprintf(name, sizeof(name), "../p%d", i);
-        snprintf(options, sizeof(options), "--compress never --up %dk", 7 + i);
-        program_peer(&peers[i], ROWS, COLS, name, options);
+        snprintf(arguments, sizeof(arguments),
+                 "peer --rs 192.168.1.20 --share $TMPDIR/p%d --compress never --up %dk", i, 7 + i);
+        run_on_host(&peers[i], hosts[i], arguments);
         vt_wait(&peers[i], "registered  TTL");
     }
     vt_wait(shown, "60 known");

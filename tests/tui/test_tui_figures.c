@@ -56,8 +56,8 @@ static const struct stage_step first_second[] = {
     {TAKER, SEE, "registered TTL 1:59:{57-58}"},
     {TAKER, CELLS, "id=*1;ttl=1:59:57;rfcs=2;in/s=" FULL " kB/s;out/s=;sent="},
     {TAKER, SEE, "◐ 90001"},
-    {TAKER, SEE, "Transfers 1 active 0 done 0 failed ─"},
-    {TAKER, SEE, "↓90001 Sample * {60-61}% peer 1 * 250 kB 1.0x " FULL " kB/s 1.0000s 1.0000s│"},
+    {TAKER, SEE, "Transfers 1 active ─"},
+    {TAKER, SEE, "↓90001 Sample * {60-61}% peer 1 * 250 kB " FULL " kB/s 1.0s │"},
     {TAKER, SEE, " 0 of 1 · 1.00s · {97-100} kB left · about 1 s "},
     {TAKER, SEE, "│↓ " FULL " kB/s *\n*│↑ 0 B/s"},
     {TAKER, SEE, "12:00:02 M -> peer 1 GET RFC 90001 200 OK"},
@@ -91,8 +91,9 @@ static const struct stage_step the_end[] = {
     {AT(3.8)},
     {TAKER, SEE, " 1 of 1 done · 250 kB in 1.80s "},
     {TAKER, SEE, "1 file, 250 kB, in 1.80s"},
-    {TAKER, SEE, "Transfers 0 active 1 done 0 failed ─"},
-    {TAKER, SEE, " 90001 Sample * done peer 1 * 250 kB 1.0x 139 kB/s 1.8000s 1.8000s│"},
+    {TAKER, SEE, "Transfers 1 done ─"},
+    {TAKER, SEE, " 90001 Sample * done peer 1 * 250 kB 139 kB/s 1.8000s 1.8000s│"},
+    {TAKER, MISS, " wire "},
     {TAKER, CELLS, "id=*1;files=1;time=1.8000s"},
     {TAKER, SEE, "total 1.80s, sum of timers 1.80s"},
     {TAKER, SEE, "(3 known, 2 here)"},
@@ -124,7 +125,7 @@ STAGE_TEST(a_direct_transfer)
         {TAKER, SEE, "Peer index (1) ─"},
         {TAKER, CELLS, "id=1;address=127.0.0.1:*;ttl=1:59:57;reach=yes;rfcs=2"},
         {SERVER, SEE, "│ ~1 127.0.0.1:* active 1:59:57 yes 1 "},
-        {SERVER, SEE, "tunnels 0/{1-4096} 0 B/s"},
+        {SERVER, MISS, "tunnels {0-4096}/"},
         {0},
     });
     stage_play(status_and_metrics);
@@ -158,10 +159,8 @@ STAGE_TEST(a_transfer_through_a_tunnel)
     stage_play(the_end);
     stage_play((const struct stage_step[]){
         {HOLDER, PRESS, "T"},
-        {SERVER, SEE, "tunnels 0/"},
+        {SERVER, MISS, "tunnels {0-4096}/"},
         {SERVER, METRIC, "\np2pdi_tunnel_bytes_total*} {250000-254000}"},
-        {AT(7)},
-        {SERVER, SEE, "tunnels 0/{1-4096} 0 B/s"},
         {0},
     });
 }
@@ -217,6 +216,8 @@ STAGE_TEST(rates_count_compressed_bytes)
         {TAKER, SEE, "3 known"},
         {TAKER, PRESS, ":get 90002" ENTER},
         {TAKER, SEE, "1 of 1 done · 90 kB"},
+        {TAKER, CELLS, "rfc=90002;wire={100-900}*;time=<0.1ms"}, /* the clock stands still */
+        {TAKER, CELLS, "files=1;time=<0.1ms"},
         {AT(1)},
         {TAKER, SEE, "/16 * ↓ {100-400} B/s"},
         {TAKER, CELLS, "reach=yes;rfcs=2;in/s={100-400} B/s;out/s=;sent="},
@@ -230,7 +231,7 @@ STAGE_TEST(the_server_counts_each_kind_of_request)
 {
     stage_play((const struct stage_step[]){
         {SERVER, START, "--workers 1 --up 300k"},
-        {SERVER, SEE, "listener 0 open workers 0/1 * ↑ 0 B/s tunnels 0/{1-4096} 0/300 kB/s"},
+        {SERVER, SEE, "listener 0 open workers 0/1 * ↑ 0 B/s\n"},
         {HOLDER, START, "--manual"},
         {HOLDER, PRESS, ":register; keepalive; keepalive; keepalive; leave" ENTER},
         {HOLDER, SEE, "LEAVE 200 OK"},

@@ -128,7 +128,7 @@ TEST(a_pager_in_the_background_does_not_stop_the_program)
 TEST(no_progress_bar_is_drawn_in_the_background)
 {
     program_shell(&v, 50, 100,
-                  "exec bash --norc -mc '\"$P2PDI\" experiment --task 1 --peers 2 --files 4 "
+                  "exec bash --norc -mc '\"$P2PDI\" experiment --task 1 --peers 2 --files 4 --up 0 "
                   "--out $DIR/report >/dev/null & wait $!' 2>&1");
     for (char byte = 0; waitpid(v.child, &v.status, WNOHANG) != v.child;) {
         if (poll(&(struct pollfd){.fd = v.master, .events = POLLIN}, 1, 20) == 1)

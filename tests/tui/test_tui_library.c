@@ -169,7 +169,7 @@ TEST(a_series_opens_at_its_first_part_and_lists_the_others)
                                          {0, NULL, SHOWS, "status as of 2020-01-02"},
                                          {0, "qj" ENTER, SHOWS, "Request for Comments: 90002"},
                                          {0, "q", SHOWS, "RFCs (2 here), as of 2020-01-02"},
-                                         {0, NULL, SHOWS, "2020 BCP"},
+                                         {0, NULL, SHOWS, "2020  BCP"},
                                          {0}});
     program_quit(&v);
 }

@@ -50,6 +50,8 @@ static void check_order(const struct table_type *type, const struct rows *rows,
     sorting.column = &type->columns[by.sort_column];
     sorting.is_descending = sorting.column->sorts_descending != by.is_reversed;
     qsort(expected, rows->count, sizeof(*expected), compare_rows);
+    if (sorting.column->adjust_order != NULL)
+        sorting.column->adjust_order(rows, expected, rows->count);
     assert_int_equal(order_rows(&by, type, rows, &actual, &count), DI_OK);
     assert_int_equal(count, rows->count);
     for (size_t i = 0; i < count; i++)

@@ -265,8 +265,7 @@ static bool counts_the_files(struct vt *screen, void *arg)
 
     (void)arg;
     snprintf(index, sizeof(index), "(%d known, %d here)", RFCS + 1, count_here() + 1);
-    snprintf(transfers, sizeof(transfers), " 0 active %d done 0 failed ─",
-             count_here() - here_at_start);
+    snprintf(transfers, sizeof(transfers), "Transfers  %d done ─", count_here() - here_at_start);
     return vt_find(screen, index) >= 0 && vt_find(screen, transfers) >= 0;
 }
 

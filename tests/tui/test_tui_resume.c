@@ -178,7 +178,7 @@ TEST_WITH(from_does_not_pass_to_another_peer_at_the_same_address, programs_prepa
 {
     resume_with_another_holder();
     vt_send(&v, ":get 90002" ENTER);
-    vt_wait(&v, "1 done 0 failed 2 queued");
+    vt_wait(&v, "1 done, 2 queued");
     program_quit(&holder);
     start_holder("full", "");
     vt_wait(&v, "3 here");
@@ -207,7 +207,7 @@ TEST_WITH(a_damaged_file_costs_only_the_queue, programs_prepare, NULL)
     program_peer(&v, 80, 100, "mine", "");
     vt_wait(&v, "cannot restore the previous run's download queue");
     vt_send(&v, ":get 90002" ENTER);
-    vt_wait(&v, "1 done 0 failed ─");
+    vt_wait(&v, "1 done ─");
     end_all();
 }
 
@@ -273,6 +273,6 @@ TEST_WITH(a_queue_of_version_1_wants_the_last_steps_while_an_rfc_waits, prepare_
           "$DIR/mine-state/*/queue");
     program_peer(&v, 40, 100, "mine", "");
     wait_for_last_steps();
-    vt_wait(&v, "1 done 0 failed 1 queued");
+    vt_wait(&v, "1 done, 1 queued");
     end_all();
 }

@@ -92,8 +92,8 @@ static const struct vt_step a_download_that_waits_says_why[] = {
     {0}};
 
 static const struct vt_step a_log_line_of_another_day_shows_its_date[] = {
-    {0, "4zg", SHOWS, "14:13:20 I registered"},
-    {SECONDS_LATER(10 * 3600), NULL, SHOWS, "Sep 21   I registered"},
+    {0, "4zg", SHOWS, "14:13:20  I registered"},
+    {SECONDS_LATER(10 * 3600), NULL, SHOWS, "Sep 21    I registered"},
     {0, ENTER, SHOWS, "2026-09-21 14:13:20 registered"},
     {0}};
 

@@ -138,14 +138,14 @@ TEST(both_ends_show_a_download_and_why_it_waits)
 {
     static const struct vt_step steps[] = {
         {0, NULL, SHOWS, "(250 known"},
-        {0, "Dy", SHOWS, "% peer 1"},
+        {0, "Dy", SHOWS, "%  peer 1"},
         {0, NULL, SHOWS, "downloaders 1/16"},
         {0, "P", SHOWS, "downloads paused  ↓"},
         {0, ":limit down 50k" ENTER, SHOWS, "/50 kB/s"},
         {0, "3\\90250" ENTER, SHOWS, "\\90250: 1"}, /* the whole queue has rows */
         {0, ESC "4\\GET" ENTER, SHOWS, "-> peer 1  GET RFC 90"},
         {0, "\\REGISTER" ENTER, SHOWS, "REGISTER  200 OK"},
-        {0, "3gP", SHOWS, "% peer 1"},
+        {0, "3gP", SHOWS, "%  peer 1"},
         {0},
     };
 

@@ -71,7 +71,8 @@ static struct state {
     {"idle", {joined}, REGISTERED},
     {"downloading", {joined, downloading}, REGISTERED, ONE_OF_FIVE, .has_queue = true},
     {"paused",
-     {joined, downloading, STEPS({TAKER, PRESS, "P"}, {TAKER, HURRY, "0 failed 4 queued"})},
+     {joined, downloading,
+      STEPS({TAKER, PRESS, "P"}, {TAKER, HURRY, "Transfers 4 queued|done, 4 queued"})},
      REGISTERED,
      ONE_OF_FIVE,
      .cause = "downloads paused",
@@ -165,7 +166,7 @@ static bool do_rates_agree(struct vt *v, void *arg)
     for (int y = 0; y < vt_find(v, "2 RFC index"); y++)
         if (vt_table_cell(v, y, "in/s", cell) && strstr(cell, "B/s") != NULL)
             peers += parse_bytes(cell);
-    return peers <= header && (header - peers < INDEX_BYTES || vt_find(v, " 0 active") >= 0);
+    return peers <= header && (header - peers < INDEX_BYTES || vt_find(v, " active") < 0);
 }
 
 /* Are the active rows on top, and does the summary count the finished ones? */

@@ -12,7 +12,7 @@ static const struct vt_step the_summary_counts_cancelled_downloads[] = {
     {0, NULL, SHOWS, "└ 54 done, 27 cancelled · 2.7 MB in 1m03s "}, {0}};
 
 static const struct vt_step an_upload_names_its_rfcs_and_the_companion[] = {
-    {0, NULL, SHOWS, "↑      12 RFCs and errata.json"}, {0}};
+    {0, NULL, SHOWS, "↑       12 RFCs and errata."}, {0}};
 
 /* The echo of this command is too long for one line of this screen. */
 static const struct vt_step a_long_message_leaves_the_summary_visible[] = {
@@ -94,27 +94,27 @@ static const struct vt_step meters_and_curves_need_no_utf8[] = {
     {0}};
 
 static const struct vt_step the_demo_explains_the_server_in_full[] = {
-    {0, NULL, SHOWS, "RS  tracks 30 peers; no files "}, {0}};
+    {0, NULL, SHOWS, "RS   tracks 30 peers; no files "}, {0}};
 
 static const struct vt_step each_peer_has_its_files_and_their_time[] = {
-    {0, NULL, SHOWS, "thinkpad      60     36 1.1781s"}, {0, NULL, SHOWS, "18 0.5796s"}, {0}};
+    {0, NULL, SHOWS, "thinkpad     60     36  1.1781s"}, {0, NULL, SHOWS, "18  0.5796s"}, {0}};
 
 static const struct vt_step finished_uploads_give_way_to_downloads[] = {
-    {0, NULL, SHOWS, "2 uploading 54 done"},
+    {0, NULL, SHOWS, "2 uploading, 54 done"},
     {0, NULL, HIDES, "to peer 33"},
-    {SCENE_IS(SCENE_SENT), NULL, SHOWS, "   8635 Algorithm"},
+    {SCENE_IS(SCENE_SENT), NULL, SHOWS, "   8635  Algorithm"},
     {0, NULL, HIDES, "to peer"},
     {0}};
 
 static const struct vt_step a_holder_shows_its_uploads_under_a_heading[] = {
-    {0, NULL, SHOWS, "Transfers  2 uploading 0 done"},
-    {0, NULL, SHOWS, " rfc uploads "},
+    {0, NULL, SHOWS, "Transfers  2 uploading ─"},
+    {0, NULL, SHOWS, " rfc  uploads "},
     {0, NULL, SHOWS, "to peer 33"},
     {0, NULL, HIDES, "no downloads yet"},
     {0}};
 
 static const struct vt_step a_peer_that_does_not_respond_is_not_called_reachable[] = {
-    {0, NULL, SHOWS, "1:53:48 -      error"}, {0}};
+    {0, NULL, SHOWS, "1:53:48  -       error"}, {0}};
 
 static const struct vt_step a_filter_without_matches_downloads_nothing[] = {
     {0, "\\7777" ENTER "D", SHOWS, "no RFC matches"}, {0}};
@@ -123,7 +123,7 @@ static const struct vt_step a_public_view_shows_no_peer_ids[] = {
     {0, NULL, SHOWS, "held by thinkpad 192.168.1.47:40007"},
     {0, NULL, SHOWS, "2 peers"},
     {0, NULL, HIDES, "peer 7"},
-    {0, NULL, HIDES, " 7 192.168.1.47"},
+    {0, NULL, HIDES, " 7  192.168.1.47"},
     {0}};
 
 #define TEN "0123456789"
@@ -225,6 +225,20 @@ TEST(a_column_shows_every_duration_in_seconds)
 
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         format_seconds(text, cases[i].us, 4);
+        assert_string_equal(text, cases[i].text);
+    }
+}
+
+TEST(no_finished_time_reads_zero)
+{
+    static const struct {
+        int64_t us;
+        const char *text;
+    } cases[] = {{0, "<0.1ms"}, {49, "<0.1ms"}, {99, "<0.1ms"}, {100, "0.0001s"}};
+    char text[TEXT_HUMAN_SIZE];
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        format_finished_time(text, cases[i].us);
         assert_string_equal(text, cases[i].text);
     }
 }

@@ -59,7 +59,7 @@ STAGE_TEST(the_queue_has_the_order_of_the_wishes)
         {TAKER, SEE, "↓90003"},
         {TAKER, SEE, "Sample queued after 90003 "},
         {TAKER, PRESS, ":cancel all" ENTER},
-        {TAKER, SOON, "0 active 0 done 0 failed ─"},
+        {TAKER, SOON, "Transfers ─"},
         {TAKER, MISS, "◐"},
         {0},
     });
@@ -74,27 +74,79 @@ STAGE_TEST(a_timer_leaves_out_pauses_and_the_wait_behind_other_files)
         {TAKER, SEE, "Sample requested *\n*Sample requested "},
         {AT(1.1)},
         {TAKER, SEE, "{82-84} kB left"},
-        {TAKER, SEE, "1 active 0 done 0 failed 1 queued"},
+        {TAKER, SEE, "Transfers 1 active, 1 queued ─"},
         {TAKER, SEE, "Sample due after 9000{1-2}"},
         {AT(1.4)},
         {TAKER, SEE, "{37-39} kB left"},
         {AT(1.5)},
         {TAKER, SEE, "{22-24} kB left"},
-        {TAKER, SEE, "↓9000* 0.1000s 0.5000s│"},
+        {TAKER, SEE, "↓9000* 0.1s │"},
         {TAKER, PRESS, "P"},
         {TAKER, SEE, "paused at {52-56}% "},
         {AT(1.51)}, /* the next bytes end the request */
-        {TAKER, SEE, "0 failed 1 queued"},
-        {TAKER, SEE, "% peer 1 * 50 kB {0.1-0.11}s"}, /* without a ratio */
+        {TAKER, SEE, "Transfers 1 queued ─|done, 1 queued ─"},
+        {TAKER, SEE, "% peer 1 * 50 kB 0.1s"},
         {AT(5)},
         {TAKER, PRESS, "P"},
-        {TAKER, SEE, "requested peer 1 * {0.1-0.11}s 4.0000s│"},
+        {TAKER, SEE, "requested peer 1 * 0.1s │"},
         {TAKER, SEE, "GET RFC 9000{1-2} 206"},
         {AT(5.2)},
         {TAKER, SEE, " done peer 1 * {0.3-0.31}s 4.2000s│"},
         {TAKER, SEE, " done peer 1 * 0.4000s "},
         {TAKER, SEE, "2 of 2 done · 100 kB in 4.20s"},
         {TAKER, SEE, "total 4.20s, sum of timers {700-710}ms"},
+        {0},
+    });
+}
+
+STAGE_TEST(the_latest_times_follow_a_running_download)
+{
+    start_slow_holder(50000, "--manual");
+    stage_play((const struct stage_step[]){
+        {TAKER, PRESS, ":get all serial" ENTER "3z"},
+        {TAKER, SOON, "90001 Sample * done "},
+        {TAKER, PRESS, "/90001" ENTER},
+        {TAKER, SOON, "↓90004 *\n│ 90003 * done *\n│ 90002 * done *\n│ 90005 *\n│ 90001 * done "},
+        {TAKER, PRESS, "P"},
+        {TAKER, SOON, " 90004 Sample paused *\n│ 90005 Sample paused *\n│ 90003 * done "},
+        {TAKER, PRESS, ENTER}, /* the selection has moved with its row */
+        {TAKER, SOON, "Request for Comments: 90001"},
+        {TAKER, MISS, "Transfers"},
+        {0},
+    });
+}
+
+STAGE_TEST(the_latest_times_do_not_displace_a_download_without_a_holder)
+{
+    stage_document(OTHER, 90009, 5000);
+    start_slow_holder(50000, "--manual");
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "r"},
+        {OTHER, SEE, "1 here"},
+        {OTHER, SEE, "TTL * reachable "},
+        {TAKER, PRESS, "p:rfcquery 3" ENTER},
+        {TAKER, SEE, "6 known"},
+        {OTHER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90009" ENTER},
+        {TAKER, SOON, "90009 Sample *requested"},
+        {OTHER, KILL, ""},
+        {TAKER, HURRY, "90009 Sample *awaiting a holder"},
+        {TAKER, PRESS, ":get 90001-90005 serial" ENTER "3z"},
+        {TAKER, SOON, "↓90005 *\n│ 90009 Sample *awaiting a holder *\n│ 90004 * done "},
+        {0},
+    });
+}
+
+STAGE_TEST(an_empty_peer_list_is_stated)
+{
+    stage_play((const struct stage_step[]){
+        {SERVER, START, ""},
+        {TAKER, START, "--manual"},
+        {TAKER, PRESS, "r"},
+        {TAKER, SEE, "no other peers yet: press p"},
+        {TAKER, PRESS, "p"},
+        {TAKER, SEE, "the server lists no other peers"},
         {0},
     });
 }
@@ -131,8 +183,8 @@ STAGE_TEST(enter_on_another_rfc_shares_the_rate_of_its_holder)
         {TAKER, SEE, "{247-251} kB left"},
         {AT(2)},
         {TAKER, SEE, " yes 5 {147-154} kB/s"},
-        {TAKER, SEE, "↓90001 * 1.0x {40-110} kB/s"},
-        {TAKER, SEE, "↓90005 * 1.0x {40-125} kB/s"},
+        {TAKER, SEE, "↓90001 * {40-110} kB/s"},
+        {TAKER, SEE, "↓90005 * {40-125} kB/s"},
         {0},
     });
 }
@@ -153,7 +205,7 @@ STAGE_TEST(a_download_waits_for_a_downloader)
         {TAKER, PRESS, "1Gd"},
         {TAKER, SEE, "90009 Sample no free downloader peer 3 "},
         {AT(1.1)}, /* a timer runs only if the clock does */
-        {TAKER, SEE, "1 active 0 done 0 failed 1 queued"},
+        {TAKER, SEE, "Transfers 1 active, 1 queued ─"},
         {0},
     });
 }

@@ -51,6 +51,7 @@ union any_row {
     X(snap_peer_status_type, snap_peer_status, has_expired, 1)                                     \
     X(snap_peer_status_type, snap_peer_status, has_key_mismatch, 1)                                \
     X(snap_peer_status_type, snap_peer_status, is_download_only, 1)                                \
+    X(snap_peer_status_type, snap_peer_status, has_peer_list, 1)                                   \
     X(snap_peer_status_type, snap_peer_status, is_rs_silent, 1)                                    \
     X(snap_peer_status_type, snap_peer_status, allows_tunnels, 1)                                  \
     X(snap_peer_status_type, snap_peer_status, serves_by_tunnel, 1)                                \

@@ -150,7 +150,8 @@ static void format_title_cell(const struct draw_context *m, const void *row, cha
         snprintf(out, CELL_SIZE, "%u RFC%s and %s", u->document_count,
                  u->document_count == 1 ? "" : "s", shared_text_str(u->title));
     else if (u->document_count > 1)
-        snprintf(out, CELL_SIZE, "%u RFCs in total", u->document_count);
+        snprintf(out, CELL_SIZE, "and %u other RFC%s", u->document_count - 1,
+                 u->document_count == 2 ? "" : "s");
     else
         snprintf(out, CELL_SIZE, "%s", shared_text_str(u->title));
 }
@@ -269,8 +270,12 @@ static void draw_upload_rows(struct rect r, const struct grid *downloads, bool o
                                  .row_style = upload_style};
     struct grid t;
 
-    for (size_t i = 0; i < uploads.column_count; i++)
+    for (size_t i = 0; i < uploads.column_count; i++) {
         columns[i] = matching_upload_column(&view_transfers.columns[i]);
+        if (i != downloads->pinned_column &&
+            column_is_unused(&view_transfers.columns[i], &m->content->transfers))
+            columns[i].width = 0;
+    }
     if (downloads->pinned_column != COLUMN_NONE)
         columns[downloads->pinned_column].priority = INT_MAX;
     grid_init(&t, &uploads);

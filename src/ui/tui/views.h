@@ -4,7 +4,6 @@
 
 #include "p2pdi/ui/widget/column.h"
 
-#define TIMER_DECIMALS 4 /* on a LAN, an RFC can arrive in less than a millisecond */
 /* The legend's entry for "542 polls hidden". */
 #define POLLS_LEGEND "automatic requests for new peers and RFCs, which are counted but not listed"
 

@@ -40,6 +40,14 @@ void format_seconds(char out[TEXT_HUMAN_SIZE], int64_t us, int decimals)
         decimals--;
 }
 
+void format_finished_time(char out[TEXT_HUMAN_SIZE], int64_t us)
+{
+    if (us < CLOCK_US_PER_MS / 10)
+        snprintf(out, TEXT_HUMAN_SIZE, "<0.1ms");
+    else
+        format_seconds(out, us, 4);
+}
+
 void format_server_error(char out[ROW_TEXT_SIZE], const struct snap_peer_status *s)
 {
     /* In a public view, the hint is an explanation rather than advice. */
@@ -254,13 +262,36 @@ static void distribute_spare_width(const struct table_type *type, int rest, int 
     }
 }
 
+/*
+ * Widens gaps to two cells, using at most `rest` cells, and returns the cells left. The gaps after
+ * right-aligned columns come first, since a value always touches them. A one-cell marker stays close
+ * to the column that it marks.
+ */
+static int widen_gaps(const struct table_type *type, int rest, const int widths[COLUMNS_MAX],
+                      int gaps[COLUMNS_MAX])
+{
+    size_t last = type->column_count - 1;
+
+    while (last > 0 && widths[last] == 0)
+        last--;
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t c = 0; c < last && rest > 0; c++) {
+            if (widths[c] > 1 && type->columns[c].is_right_aligned == (pass == 0)) {
+                gaps[c]++;
+                rest--;
+            }
+        }
+    }
+    return rest;
+}
+
 bool column_is_unused(const struct column *c, const struct rows *rows)
 {
     return c->is_unused != NULL && c->is_unused(rows);
 }
 
 bool columns_fit(const struct table_type *type, const struct rows *rows, int shift, size_t pinned,
-                 int w, int widths[COLUMNS_MAX])
+                 int w, int widths[COLUMNS_MAX], int gaps[COLUMNS_MAX])
 {
     const struct column *columns = type->columns;
     int needed = -1; /* start at -1: there is no gap after the last column */
@@ -271,6 +302,7 @@ bool columns_fit(const struct table_type *type, const struct rows *rows, int shi
         const bool is_scrolled_away = c > 0 && (int)c <= shift;
 
         widths[c] = columns[c].width;
+        gaps[c] = 1;
         if (c != pinned && (is_scrolled_away || column_is_unused(&columns[c], rows)))
             widths[c] = 0;
         if (widths[c] > 0) {
@@ -289,7 +321,7 @@ bool columns_fit(const struct table_type *type, const struct rows *rows, int shi
         widths[worst] = 0;
         narrow = true;
     }
-    distribute_spare_width(type, w - needed, widths);
+    distribute_spare_width(type, widen_gaps(type, w - needed, widths, gaps), widths);
     for (size_t c = 0; c < type->column_count; c++)
         if (widths[c] > w)
             widths[c] = w;

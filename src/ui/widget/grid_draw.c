@@ -23,7 +23,7 @@ static void draw_headings(const struct grid *t, int y, int x, const int widths[C
         snprintf(title, sizeof(title), "%s%s", column->title, sorted ? arrow : "");
         draw_field(y, x, widths[c], sorted ? STYLE_TEXT | STYLE_BOLD : STYLE_DIM, title,
                    column->is_right_aligned, NULL);
-        x += widths[c] + 1;
+        x += widths[c] + t->column_gaps[c];
     }
 }
 
@@ -74,7 +74,7 @@ static int draw_expanded_row(const struct grid *t, int y, const struct draw_cont
         return 0;
     for (size_t c = 0; c < expanding; c++)
         if (t->column_widths[c] > 0)
-            x += t->column_widths[c] + 1;
+            x += t->column_widths[c] + t->column_gaps[c];
     column_format(&t->type->columns[expanding], m, row, text);
     if (t->type->format_detail != NULL)
         t->type->format_detail(m, row, detail);
@@ -126,7 +126,7 @@ static void draw_row(const struct grid *t, int y, size_t position, bool selected
             column_format(column, m, row, text);
             draw_field(y, x, w, cell_style, text, column->is_right_aligned, t->search_text);
         }
-        x += w + 1;
+        x += w + t->column_gaps[c];
     }
 }
 
@@ -173,7 +173,7 @@ static void draw_empty_hint(const struct grid *t, struct rect r, const struct dr
         hint = error;
     } else if (t->type->empty_hint_registered != NULL &&
                (peer->is_registered || peer->is_download_only)) {
-        hint = t->type->empty_hint_registered;
+        hint = peer->has_peer_list ? t->type->empty_hint_listed : t->type->empty_hint_registered;
     } else if (t->type->empty_hint_queried != NULL && has_any_peer_responded(&m->content->peers)) {
         hint = t->type->empty_hint_queried;
     }
@@ -199,7 +199,7 @@ void grid_draw(struct grid *t, struct rect r, bool focused, const struct draw_co
     if (r.h < 1 || r.w < 1 || t->rows == NULL)
         return;
     t->has_hidden_columns = columns_fit(t->type, t->rows, t->column_offset, t->pinned_column,
-                                        r.w - 1, t->column_widths);
+                                        r.w - 1, t->column_widths, t->column_gaps);
     if (grid_has_headings(t, r))
         draw_headings(t, r.y, r.x + 1, t->column_widths);
     if (t->shown_count == 0)

@@ -68,8 +68,6 @@ static const struct hint {
     {KEY_DO_UP, KEY_DO_DOWN, HINTS_DEMO_SCROLLS, 80, "scroll"},
     {KEY_DO_PAGE_UP, KEY_DO_PAGE_DOWN, HINTS_DEMO_SCROLLS, 70, "page"},
     {KEY_DO_TOP, KEY_DO_BOTTOM, HINTS_DEMO_SCROLLS, 60, "top/end"},
-    {KEY_DO_REPAINT, 0, HINTS_DEMO, 30, "redraw"},
-    {KEY_DO_SUSPEND, 0, HINTS_DEMO, 40, "suspend"},
     {KEY_DO_OPEN, 0, HINTS_DEMO_CONTINUE, 95, "run a peer yourself"},
     {KEY_DO_QUIT, 0, HINTS_DEMO, 90, "quit"},
     /* Help has low priority on a peer's tables, since the header shows this key too. */

@@ -11,16 +11,17 @@ shows() { [[ $(screen capture-pane -pt "$1") == *"$2"* ]]; }
 
 screen new -d -s rs -x 80 -y 24 ./p2pdi@hub rs --up 300k
 daemons+=("$(screen display -p '#{pid}')")
-eventually shows rs '0/300 kB/s'
+eventually shows rs ' active'
 holder anna --tunnel
 screen new -d -s ben -x 80 -y 24 ./p2pdi@ben peer --rs "$rs" --share ben.rfcs
 eventually shows ben 'unreachable: press T to tunnel'
 eventually shows ben '~: via tunnel'
-eventually shows ben "~1 ${outer[anna]}"
+eventually shows ben "~1  ${outer[anna]}"
 eventually shows rs 'tunnels 1/'
+eventually shows rs '/300 kB/s'
 eventually shows rs '~: allows tunnels'
-eventually shows rs "~1 ${outer[anna]}"
-eventually shows rs " 2 ${outer[ben]}"
+eventually shows rs "~1  ${outer[anna]}"
+eventually shows rs " 2  ${outer[ben]}"
 
 screen send -t ben T
 eventually shows ben 'bypassing your firewall? (y/n)'

@@ -30,7 +30,7 @@ struct grid {
     int page_lines;        /* lines available for rows at the last draw */
     int expanded_lines;    /* extra lines used by the selected row */
     struct rect area;      /* where the table was last drawn */
-    int column_widths[COLUMNS_MAX];
+    int column_widths[COLUMNS_MAX], column_gaps[COLUMNS_MAX];
 
     char search_text[PROMPT_PATTERN_SIZE];
     struct marks marks;

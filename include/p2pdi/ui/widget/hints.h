@@ -16,7 +16,7 @@ enum hints_flag {
     HINTS_RS_LOG = 1 << 7,
     HINTS_READER = 1 << 8,
     HINTS_CONTENTS = 1 << 9,
-    HINTS_DEMO = 1 << 10, /* the demo has no help screen, so the bottom line lists all its keys */
+    HINTS_DEMO = 1 << 10,
     HINTS_DEMO_SCROLLS = 1 << 11,
     HINTS_DEMO_CONTINUE = 1 << 24,
     HINTS_REMOTE = 1 << 12,     /* a remote peer or RS; only public data is shown */
