@@ -42,7 +42,8 @@ start_peer d --up 200k --compress never
 offer d 40
 mkfifo g.pipe
 mkdir g.rfcs
-"$P2PDI" get 9101-9140 --rs "$rs" --listen 127.0.0.1:0 --share g.rfcs --state "$work/g.state" >g.log 2>g.pipe &
+P2PDI_TIMEOUT_FACTOR=2 "$P2PDI" get 9101-9140 --rs "$rs" --listen 127.0.0.1:0 --share g.rfcs --state "$work/g.state" \
+    >g.log 2>g.pipe &
 pid[g]=$!
 exec {said}<g.pipe
 while IFS= read -r -t "$patience" -u "$said" line; do

@@ -19,7 +19,7 @@ for way in TERM:143 KILL:137; do
     kill "-$name" "${pid[b]}"
     ended b "${way#*:}"
     says "$name.err" 'lost contact with the holder'
-    has "$name.err" '; waiting 10 s for it to return'
+    has "$name.err" "; waiting $((10 * ${P2PDI_TIMEOUT_FACTOR:-1})) s for it to return"
     start_peer b
     offer b 40
     ended "$name" 0

@@ -3,6 +3,8 @@
 
 #include "../sched_help.h"
 
+#include "p2pdi/common/base/timeout.h"
+
 static struct sched *wanting(enum sched_timeout timeout)
 {
     struct sched *s = make();
@@ -25,10 +27,10 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
         enum sched_timeout timeout;
         bool is_offered;
         enum sched_why why;
-        int after_s;
+        int after_s; /* with a timeout factor of 3 */
     } cases[] = {
         {SCHED_NO_WAIT, true, SCHED_LEFT, 0},
-        {SCHED_SHORT_WAIT, true, SCHED_LEFT, 10},
+        {SCHED_SHORT_WAIT, true, SCHED_LEFT, 30},
         {SCHED_FOREVER, true, SCHED_LEFT, NEVER},
         {SCHED_FOREVER, true, SCHED_MISMATCH, 0},
         {SCHED_FOREVER, true, SCHED_LOCAL, 0},
@@ -37,6 +39,7 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
         {SCHED_FOREVER_EVEN_UNKNOWN, true, SCHED_MISMATCH, 0},
     };
 
+    timeout_set_factor(3);
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         struct sched *s = wanting(cases[i].timeout);
         int after_s = 0;
@@ -57,6 +60,7 @@ TEST(the_timeout_and_the_cause_decide_when_a_document_fails)
         }
         sched_free(s);
     }
+    assert_true(timeout_read_factor());
 }
 
 /* Returns in which second a document fails whose locked file grows for a minute; 200: it does not. */

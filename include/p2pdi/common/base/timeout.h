@@ -54,6 +54,7 @@
     X(ROUND,              3000) /* one short query to several peers */ \
     X(PAGE_TEXT,          4000) /* for an RFC on a web page; then it is reported missing */ \
     X(LOOK_UP,            6000) /* a holder that is scanning its library responds 503 after 5 s */ \
+    X(RESTART,           10000) /* for a lost holder to return */ \
     X(SIGNED_LIST,       15000) \
     X(DICTIONARY,        30000) /* for the download of a dictionary, which may hold up other downloads */ \
     X(FILE,              60000) /* to download a whole RFC or companion */ \
