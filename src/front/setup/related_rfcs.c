@@ -188,8 +188,10 @@ enum di_err related_collect_references(const struct cmd_context *w, struct peer 
         lookup_new(&(struct lookup_config){.library = w->library,
                                            .state_dir = options_text(w->options, OPT_STATE)},
                    &c);
-    *out = (struct batch_command){
-        .verb = BATCH_GET, .is_serial = requested->is_serial, .peer_name = requested->peer_name};
+    *out = (struct batch_command){.verb = BATCH_GET,
+                                  .is_generated = true,
+                                  .is_serial = requested->is_serial,
+                                  .peer_name = requested->peer_name};
     peer_walk_index(peer, collect_citing_rfc, &citing);
     for (size_t i = 0; i < citing.rfcs.count && err == DI_OK && signals_exit_code() == 0; i++)
         err = add_cited_rfcs(c, citing.rfcs.numbers[i], which, &cited, &has_unclassified);

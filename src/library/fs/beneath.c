@@ -343,6 +343,13 @@ enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id 
     return err == DI_OK && !can_read(dir_fd, path, &st) ? DI_ACCESS : err;
 }
 
+bool file_is_private(int dir_fd, const char *path)
+{
+    struct file_id id = {.size_bytes = 1}; /* unchanged if a link's target is out of reach */
+    bool is_link = false;
+    return file_stat_follow_links(dir_fd, path, &id, &is_link) == DI_ACCESS && id.size_bytes > 0;
+}
+
 static enum di_err open_link_target(int dir_fd, const char *path, int *out_fd, struct file_id *id)
 {
     struct stat st;
@@ -389,6 +396,14 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
     return err;
 }
 
+/* Lets the users who may replace the file read it, or they would replace each other's for ever. */
+static void share_with_writers(int fd, int dir_fd)
+{
+    struct stat st, dir;
+    if (fstat(fd, &st) == 0 && fstat(dir_fd, &dir) == 0)
+        (void)fchmod(fd, (mode_t)((st.st_mode & 0777) | (dir.st_mode & (S_IWGRP | S_IWOTH)) << 1));
+}
+
 /*
  * The lock on the temporary file excludes other writers. If this process is killed, the next writer
  * reuses the leftover file.
@@ -402,6 +417,7 @@ enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, stru
     enum di_err err = beneath_open_write(work_fd, temp_name, &fd, id);
     if (err != DI_OK)
         return err;
+    share_with_writers(fd, dir_fd);
     state_chown_to_dir_owner(fd, dir_fd);
     err = ftruncate(fd, 0) == 0 ? file_write(fd, 0, bytes.p, bytes.n) : di_err_from_errno(errno);
     if (err == DI_OK)

@@ -22,13 +22,23 @@
 #define BLOCK_BYTES ((size_t)128 << 10)
 #define OPEN_TRIES 8
 
-/* Opens or creates the part's file, and locks it. Deletes an unusable file of that name first. */
+static bool is_unreadable(int dir_fd, const char *name)
+{
+    struct file_id id;
+    bool is_link = false;
+    return file_stat_follow_links(dir_fd, name, &id, &is_link) == DI_ACCESS;
+}
+
+/*
+ * Opens or creates the part's file, and locks it. Deletes an unusable file of that name first,
+ * unless it is unreadable, because then its lock cannot be tested.
+ */
 static enum di_err open_file(int dir_fd, const char *name, int *fd, struct file_id *id)
 {
     enum di_err err = DI_NOT_FOUND;
     for (int i = 0; i < OPEN_TRIES && err == DI_NOT_FOUND; i++) {
         err = beneath_open_write(dir_fd, name, fd, id);
-        if (err != DI_INVALID && err != DI_ACCESS)
+        if (err != DI_INVALID && (err != DI_ACCESS || is_unreadable(dir_fd, name)))
             continue;
         enum di_err cleared = beneath_delete_unless_locked(dir_fd, name);
         if (cleared == DI_OK)
@@ -135,7 +145,7 @@ enum di_err library_part_open(struct library *lib, uint32_t rfc, const struct sh
     struct file_id id = {0};
     enum di_err err = open_file(lib->dir_fd, p->name, &p->fd, &id);
     if (err == DI_ACCESS) {
-        /* Another user left this part, and the sticky bit protects it, so use a different name. */
+        /* Another user's part is unreadable or protected by the sticky bit, so use another name. */
         const uid_t user = geteuid();
         struct sha256 ours = *edition;
         memcpy(&ours, &user, sizeof user);
@@ -204,6 +214,18 @@ enum di_err library_part_read(const struct library_part *p, void *out)
 void library_part_set_date(struct library_part *p, int64_t date_s)
 {
     p->mtime_s = date_s;
+}
+
+bool library_has_private_text(const struct library *lib, uint32_t rfc)
+{
+    char name[NAME_PLAIN_SIZE];
+    name_format_plain(rfc, LIBRARY_TXT, name);
+    return file_is_private(lib->dir_fd, name);
+}
+
+void library_part_replace_private(struct library_part *p)
+{
+    p->may_replace_private = true;
 }
 
 void library_part_keep(struct library_part *p)

@@ -26,7 +26,8 @@ struct library_part {
     struct content_check content_check;
     int64_t mtime_s; /* mtime to give the complete file; 0: leave it */
     bool is_verified;
-    bool is_open; /* counted in the library's open_part_count */
+    bool may_replace_private; /* see file_is_private */
+    bool is_open;             /* counted in the library's open_part_count */
     char name[NAME_PART_SIZE];
 
     /* set once the part is handed to library_publish */

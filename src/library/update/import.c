@@ -1,6 +1,11 @@
 /*
  * Validates the source's files, and installs those that differ into the library. Runs on the
  * caller's thread.
+ *
+ * A rejected file fails the update unless the library has a good copy; an unreadable one always
+ * does. A new text with CRLF line endings, and a newer errata.json with a few damaged entries, are
+ * accepted with a warning. Without --trust, so is a text that does not match the list, unless it is
+ * a truncated copy of a local file that does.
  */
 #include "update_state.h"
 
@@ -377,6 +382,10 @@ static enum di_err process_item(struct update *u, struct update_item *item)
     } else if (!item->is_refused && is_directory(u->library_fd, item->name)) {
         item_refuse(u, item, "the library has a directory with that name",
                     "rename that directory, then run the same command again");
+        item->may_source_be_better = true;
+    } else if (!item->is_refused && item_is_text(item) && !item->is_individually_requested &&
+               file_is_private(u->library_fd, item->name)) {
+        item_refuse(u, item, di_err_text(DI_UNREADABLE), HINT_UNREADABLE);
         item->may_source_be_better = true;
     } else if (!item->is_refused) {
         err = stage_item(u, item, &theirs, &digest);

@@ -153,6 +153,14 @@ bool select_request_includes(const struct get_request *request, uint32_t rfc)
     return request->wants_all;
 }
 
+bool select_request_names(const struct get_request *request, uint32_t rfc)
+{
+    for (size_t i = 0; i < request->range_count; i++)
+        if (request->ranges[i].first == rfc && request->ranges[i].last == rfc)
+            return true;
+    return false;
+}
+
 struct held_walk {
     const struct get_request *request;
     struct rfc_numbers *numbers;

@@ -72,6 +72,16 @@ bool waits_is_awaited(struct waits *s, const struct pool *pool, uint32_t rfc)
     return waits;
 }
 
+bool waits_is_named(struct waits *s, uint32_t rfc)
+{
+    bool is_named = false;
+    lock_acquire(&s->lock);
+    for (const struct get_wait *w = s->waiters; w != NULL && !is_named; w = w->next)
+        is_named = w->typed_request != NULL && select_request_names(w->typed_request, rfc);
+    lock_release(&s->lock);
+    return is_named;
+}
+
 bool waits_is_only_resumed(struct waits *s, uint32_t rfc)
 {
     bool is_resumed = false;

@@ -60,6 +60,33 @@ ended u65533 0
 ended u65534 0
 [[ $(find all -name 'rfc*' | wc -l) == 104 ]] || fail "$(find all -name 'rfc*' | wc -l) files, not 104"
 
+# Another user's private part may be in use, even where it could be deleted.
+mkdir -m 777 open
+document b.rfcs 8800 4000
+offer b 105
+part=open/.rfc8800.$(sha256sum <b.rfcs/rfc8800.txt | cut -c -64).part
+(umask 077 && : >"$part")
+P2PDI=$work/as65534 start slow get 8800 --down 1k --rs "$rs" --share open --state states/65534
+has_own_part() { [[ -n $(find open -name '*.part' -user 65534) ]]; }
+eventually has_own_part
+[[ $(stat -c %u "$part") == 0 ]] || fail "the other user's part was deleted"
+kill "${pid[slow]}"
+ended slow 143
+
+# If the part is readable, its lock shows that it is in use, so the RFC is not downloaded twice.
+document b.rfcs 8801 20
+offer b 106
+part=open/.rfc8801.$(sha256sum <b.rfcs/rfc8801.txt | cut -c -64).part
+exec 8>"$part"
+chmod 644 "$part"
+flock 8
+P2PDI=$work/as65534 start second get 8800 8801 --down 200k --rs "$rs" --share open --state states/65534 8>&-
+eventually test -e open/rfc8800.txt
+[[ ! -e open/rfc8801.txt ]] || fail 'an RFC that another user is downloading was downloaded again'
+exec 8>&-
+ended second 0
+cmp {b.rfcs,open}/rfc8801.txt
+
 # The system does not tell a peer that another user is writing.
 document whole 8606 4000
 document c.rfcs 8607

@@ -2,7 +2,7 @@
  * Publishing: what is served before a document is safe on the disk, what is in its way, and what
  * failures leave behind. tests/torture/test_publish_order.sh has the order of the system calls.
  */
-/* ld: -Wl,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync,--wrap=linkat,--wrap=host_flush_drive */
+/* ld: -Wl,--wrap=faccessat,--wrap=fdatasync,--wrap=syncfs,--wrap=renameat,--wrap=fsync,--wrap=linkat,--wrap=host_flush_drive */
 #include "../../support/test.h"
 
 #include "../store_help.h"
@@ -53,6 +53,16 @@ static bool fails(int errnum)
 {
     errno = errnum;
     return errnum != 0;
+}
+
+/* Applies the owner's read permission, even for root. */
+int __wrap_faccessat(int dir_fd, const char *path, int mode, int flags);
+int __wrap_faccessat(int dir_fd, const char *path, int mode, int flags)
+{
+    struct stat st;
+    if (fstatat(dir_fd, path, &st, flags & AT_SYMLINK_NOFOLLOW) != 0)
+        return -1;
+    return mode == R_OK && (st.st_mode & S_IRUSR) == 0 && fails(EACCES) ? -1 : 0;
 }
 
 int __wrap_fdatasync(int fd)
@@ -233,6 +243,19 @@ PUBLISH_TEST(a_document_that_cannot_be_stored_is_removed_again)
     assert_int_not_equal(told.err, DI_OK);
     assert_null(library_get(h.lib, 5, LIBRARY_TXT));
     (void)help_wait_event(&h, HELP_REMOVED, 5, 0);
+}
+
+PUBLISH_TEST(an_unreadable_file_that_appears_during_the_download_is_kept)
+{
+    struct help_waiter result;
+    char path[sizeof dir + sizeof "/rfc5.txt"];
+    publish_slowly(&result);
+    help_write_text(dir, "rfc5.txt", "private");
+    (void)snprintf(path, sizeof path, "%s/rfc5.txt", dir);
+    assert_int_equal(chmod(path, 0), 0);
+    let_disk_go_on(&result);
+    assert_int_equal(result.err, DI_UNREADABLE);
+    assert_false(part_exists(5, "five"));
 }
 
 PUBLISH_TEST(after_a_failure_the_replaced_document_is_listed_again)

@@ -38,7 +38,8 @@
     X(KEY_UNKNOWN, "it does not recognise your key")                                               \
     X(NO_TUNNEL, "the server has no free tunnels")                                                 \
     X(LONG_INDEX, "its index is too large (limits: 100,000 RFCs or 32 MiB for a peer's own "       \
-                  "entries, 64 MiB in total, 4 MiB for legacy peers)")
+                  "entries, 64 MiB in total, 4 MiB for legacy peers)")                             \
+    X(UNREADABLE, "the library's copy is unreadable; to replace it, specify that RFC by number")
 
 enum di_err {
 #define X(name, text) DI_##name,

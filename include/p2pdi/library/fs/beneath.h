@@ -86,6 +86,7 @@ enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char 
 /*
  * Writes a file in the directory work_fd, syncs it, and renames it to `name` in dir_fd, replacing
  * any existing file. Sets *id to its final state. DI_IN_USE: another process is doing the same.
+ * Whatever the umask, users who may write to dir_fd can read the file.
  */
 enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, struct slice bytes,
                                  struct file_id *id) DI_MUST_CHECK;
@@ -106,6 +107,11 @@ enum di_err beneath_delete_unless_locked(int dir_fd, const char *name);
  */
 enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link)
     DI_MUST_CHECK;
+/*
+ * Does the path lead to a non-empty file that we may not read? It may be another user's private
+ * copy, and nothing shows that it is wrong, so it is replaced only if the user names its RFC.
+ */
+bool file_is_private(int dir_fd, const char *path);
 /* Like beneath_open, but follows links. Never opens a device, a FIFO or another special file. */
 enum di_err file_open_follow_links(int dir_fd, const char *path, int *out_fd, struct file_id *id)
     DI_MUST_CHECK;

@@ -44,6 +44,7 @@ struct get_request {
     bool has_from;
     struct addr from; /* the only peer to download from, if has_from is set */
     bool is_serial;
+    bool is_typed; /* the user chose each single number, so it may replace an unreadable file */
     enum get_origin origin;
     /*
      * Decides whether the job succeeded, which PEER_EV_COMPLETE reports as `ok`. Called once, just
@@ -92,6 +93,8 @@ enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t l
 bool select_is_available(struct catalog *c, uint32_t rfc);
 /* Does the request include this document? */
 bool select_request_includes(const struct get_request *request, uint32_t rfc);
+/* Does the request have this RFC as a single number? */
+bool select_request_names(const struct get_request *request, uint32_t rfc);
 /* Adds the requested documents that are already in the library. */
 void select_held(struct catalog *c, const struct get_request *request, struct rfc_numbers *out);
 /*
