@@ -4,6 +4,7 @@
  */
 #include "subprocess.h"
 
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/program.h"
 #include "p2pdi/common/system/system.h"
 
@@ -14,24 +15,41 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Starts a program with stdout and stderr redirected to one pipe. Returns 0 or an errno value. */
-static int spawn_with_pipe(const char *const argv[], pid_t *pid, int *output_fd)
+/* Gives up if the program has exited; its output then shows why. */
+static void write_input(int fd, struct slice input)
 {
-    int ends[2];
-    if (system_pipe(ends) != 0)
-        return errno;
-    const int errnum = program_start(argv, &(struct program_options){.output_fd = ends[1]}, pid);
-    (void)close(ends[1]);
-    if (errnum != 0)
-        (void)close(ends[0]);
-    *output_fd = ends[0];
+    while (input.n > 0) {
+        const ssize_t n = write(fd, input.p, input.n);
+        if (n > 0)
+            input = slice_after(input, (size_t)n);
+        else if (errno != EINTR)
+            return;
+    }
+}
+
+/* Starts a program with stdout and stderr redirected to one pipe. Returns 0 or an errno value. */
+static int spawn_with_pipes(const char *const argv[], struct subprocess *t)
+{
+    int in[2] = {-1, -1}, out[2] = {-1, -1};
+    int errnum = system_pipe(out) != 0 || (t->input.n > 0 && system_pipe(in) != 0) ? errno : 0;
+    const struct program_options options = {.input_fd = DI_MAX(in[0], 0), .output_fd = out[1]};
+    if (errnum == 0)
+        errnum = program_start(argv, &options, &t->pid);
+    close_if_open(in[0]);
+    close_if_open(out[1]);
+    if (errnum == 0)
+        write_input(in[1], t->input);
+    else
+        close_if_open(out[0]);
+    close_if_open(in[1]);
+    t->output_fd = out[0];
     return errnum;
 }
 
 enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
 {
     char hint[96];
-    const int errnum = spawn_with_pipe(argv, &t->pid, &t->output_fd);
+    const int errnum = spawn_with_pipes(argv, t);
     t->line_len = 0;
     if (errnum == 0)
         return DI_OK;

@@ -15,6 +15,8 @@
 struct subprocess {
     void (*on_line)(void *arg, struct slice line);
     void *arg;
+    /* Written by subprocess_start, so the program must read it first. Empty: it inherits our stdin. */
+    struct slice input;
     int first_output_timeout_ms; /* stop the program if no output arrives in time; 0: no limit */
 
     pid_t pid;       /* 0: the program is not running */

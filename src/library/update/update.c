@@ -11,6 +11,7 @@
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/library/store/update_marker.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -35,6 +36,14 @@ static bool is_rfc_editor_address(const char *address)
            has_prefix_nocase(address, "rsync://rsync.rfc-editor.org/") ||
            has_prefix_nocase(address, UPDATE_RFC_EDITOR_SITE "/") ||
            strcasecmp(address, UPDATE_RFC_EDITOR_SITE) == 0;
+}
+
+/* Does the text begin with "USER:PASSWORD@", rather than with "HOST:PORT/" or "USER@HOST"? */
+static bool has_password(const char *authority)
+{
+    const char *colon = authority + strcspn(authority, ":/@[");
+    return *colon == ':' && colon[1 + strspn(colon + 1, "0123456789")] != '/' &&
+           strchr(colon, '@') != NULL;
 }
 
 /*
@@ -64,6 +73,14 @@ static enum di_err classify_source(struct update *u)
         return update_fail(u, DI_INVALID, "cannot update from", from,
                            "it is not a directory, an rsync address or an HTTPS URL",
                            HINT_OTHER_SOURCE);
+    for (const char *c = from; *c != '\0' && u->source_kind == FROM_SITE; c++)
+        if (iscntrl((unsigned char)*c))
+            return update_fail(u, DI_INVALID, "cannot update from", from,
+                               "it contains a control character", HINT_OTHER_SOURCE);
+    /* rsync cannot use a password in a URL, but would show it to every local user. */
+    if (strncmp(from, "rsync://", 8) == 0 && has_password(from + 8))
+        return update_fail(u, DI_INVALID, "cannot update from", from,
+                           "an rsync address cannot contain a password", HINT_RSYNC_LOGIN);
     return DI_OK;
 }
 

@@ -28,6 +28,8 @@
 
 #define HINT_COPY_AGAIN                                                                            \
     "run the same command again once the source has intact copies of the files listed above"
+#define HINT_RSYNC_LOGIN                                                                           \
+    "log in with --from rsync://USER@HOST/MODULE, and put the password in RSYNC_PASSWORD"
 #define HINT_UNREADABLE "make the paths listed above readable, then run the same command again"
 
 struct update_item {

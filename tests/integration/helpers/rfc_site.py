@@ -95,6 +95,8 @@ class Site(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         path = "site" + self.path
         log(self.server.server_port, self.client_address[1], self.path)
+        if self.headers["Authorization"]:
+            log("login", base64.b64decode(self.headers["Authorization"].split()[1]).decode())
         if not os.path.isfile(path):
             return self.refuse(404)
         how = next_word(path + ".how").split("+")

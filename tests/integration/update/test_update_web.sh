@@ -119,3 +119,25 @@ nft 'add rule inet t c tcp dport 873 drop'
 update 0 e
 is_whole e
 has update.err 'the server is not responding; trying https'
+
+# Nor is it in curl's arguments, which every user can see. Each batch of these URLs is larger than a pipe.
+mkdir spy
+cat >spy/curl <<END
+#!/bin/sh
+echo "\$@" >>"$work/arguments"
+exec "$(command -v curl)" "\$@"
+END
+chmod +x spy/curl
+for n in {8631..8760}; do
+    document site/rfc "$n" 20
+    printf '%s A Title. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n' "$n" >>site/rfc-index.txt
+done
+login=ada:s3cret\"\\n$(printf '%02000d' 0)
+PATH=$work/spy:$PATH update 0 private --from "https://$login@mirror.example"
+is_whole private
+has requests.log "login $login"
+has_not arguments s3cret
+update 2 private --from $'https://mirror.example/\nurl = https://mirror.example/'
+has update.err 'control character'
+update 2 private --from rsync://ada:s3cret@mirror.example/rfcs
+has update.err 'cannot contain a password' RSYNC_PASSWORD
