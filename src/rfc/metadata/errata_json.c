@@ -5,6 +5,7 @@
 #include "p2pdi/rfc/metadata/errata_json.h"
 
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/common/base/number_set.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
 #include "p2pdi/common/base/rfc_attrs.h"
@@ -164,9 +165,9 @@ static bool ends_with_bracket(struct slice s)
     return s.n > 0 && s.p[s.n - 1] == ']';
 }
 
-/* Counts the erratum in the edition, and passes it to `each`. Returns whether to continue. */
-static bool report_erratum(struct rfc_list_edition *edition, const json_t *object, int64_t now_s,
-                           rfc_erratum_fn *each, void *ctx)
+/* Counts the erratum unless `ids` has it, and passes it to `each`. Returns whether to continue. */
+static bool report_erratum(struct rfc_list_edition *edition, struct number_set *ids,
+                           const json_t *object, int64_t now_s, rfc_erratum_fn *each, void *ctx)
 {
     struct rfc_erratum erratum;
     if (!read_erratum(object, &erratum))
@@ -174,7 +175,8 @@ static bool report_erratum(struct rfc_list_edition *edition, const json_t *objec
     const int64_t date_s = read_date(string_member(object, "update_date"));
     if (date_s > edition->date_s && date_s <= now_s + RFC_LIST_MAX_AHEAD_S)
         edition->date_s = date_s;
-    edition->entry_count++;
+    if (number_set_add(ids, erratum.id) || ids->has_failed)
+        edition->entry_count++;
     return each == NULL || each(ctx, &erratum);
 }
 
@@ -187,13 +189,14 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
     skip_space(&json);
     if (!consume_token(&json, SLICE("[")))
         return edition;
+    struct number_set ids = {0};
     bool is_complete = false;
     for (bool continues = true; continues && json.n > 0;) {
         const struct slice from = json;
         bool is_truncated = false;
         json_t *object = consume_value(&json, &is_truncated);
         if (json_is_object(object)) {
-            continues = report_erratum(&edition, object, now_s, each, ctx);
+            continues = report_erratum(&edition, &ids, object, now_s, each, ctx);
             if (continues && !consume_token(&json, SLICE(",")) &&
                 consume_token(&json, SLICE("]"))) {
                 is_complete = json.n == 0;
@@ -211,6 +214,7 @@ struct rfc_list_edition rfc_errata_read(struct slice json, int64_t now_s, rfc_er
         }
         json_decref(object);
     }
+    number_set_fini(&ids);
     for (size_t i = 0; i < edition.damaged_count; i++)
         if (edition.damaged_rfcs[i] == 0) /* the damaged bytes may have held any number of errata */
             is_complete = false;

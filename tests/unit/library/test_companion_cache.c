@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #define ERRATUM "{\"errata_id\":\"7\",\"doc-id\":\"RFC1\",\"errata_status_code\":\"Verified\"}"
+#define ENTRY(rfc) rfc " A Title. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n"
+#define INDEX(month) "(CREATED ON: " month "/02/2020.)\n\n" ENTRY("8602") ENTRY("8601")
 
 static unsigned parse_count;
 
@@ -39,7 +41,7 @@ TEST(only_an_equal_file_of_the_same_name_is_not_parsed)
         uint64_t entry_count;
     } rows[] = {
         {"errata.json", "[" ERRATUM "]", 0, 1},
-        {"errata.json", "[" ERRATUM "," ERRATUM "]", 1, 2},
+        {"errata.json", "[" ERRATUM "," ERRATUM "]", 1, 1},
         {"rfc-index.txt", "[" ERRATUM "]", 1, 0},
         {"errata.json", "[" ERRATUM "]", 0, 1}, /* the scans have not changed the cache */
     };
@@ -59,4 +61,14 @@ TEST(only_an_equal_file_of_the_same_name_is_not_parsed)
                          rows[i].entry_count);
         (void)close(fd);
     }
+}
+
+TEST(an_index_that_was_saved_twice_counts_each_rfc_once)
+{
+    struct companion_edition old, later;
+    assert_null(
+        companion_parse_edition(COMPANION_INDEX, SLICE(INDEX("01") INDEX("01")), INT32_MAX, &old));
+    assert_null(companion_parse_edition(COMPANION_INDEX, SLICE(INDEX("02")), INT32_MAX, &later));
+    assert_int_equal(old.entry_count, 2);
+    assert_true(companion_is_newer(later, old));
 }

@@ -19,7 +19,7 @@ struct rfc_list_edition {
         RFC_LIST_CR            /* an index whose lines end with a bare CR */
     } verdict;
     int64_t date_s;     /* Unix time; 0 if the list has no date */
-    size_t entry_count; /* the number of complete entries */
+    size_t entry_count; /* the number of complete entries, without repetitions */
     /*
      * The RFC of each damaged entry that was skipped, or 0 if unknown. The list may still count as
      * complete.
