@@ -16,7 +16,7 @@ void markup_fragment(struct buf *out, const char *number)
     if (number[0] == '\0')
         return;
     html_printf(out, text_is_digit(number[0]) ? "#section-" : "#appendix-");
-    html_url_component(out, slice_of(number));
+    html_url_component(out, (struct slice){number, rfc_section_number_length(number)});
 }
 
 void markup_begin_link(struct buf *out, uint32_t rfc, const char *section,

@@ -451,6 +451,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
     const double text = best.count > 0 ? best.items[0].weighted_score : text_score;
     const bool is_in_title = signals[SIGNAL_TITLE] > FULL_SHARE;
     const unsigned implied = is_in_title ? 0 : ps->title_matches.in_heading;
+    /* The query is the subject if the title has all terms, unless it heads the best section. */
     if (best.count > 0 && heading_matches_query(ps, best.items[0].passage, implied))
         out->is_subject = false;
     else if (is_in_title)

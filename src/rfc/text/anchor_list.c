@@ -34,6 +34,7 @@ struct anchor_builder {
     const struct rfc_block *blocks, *blocks_end;
     unsigned margin;  /* the indentation of ordinary paragraphs */
     size_t free_line; /* the line after the last heading or caption; no figure begins before it */
+    size_t list_end;  /* the line after the last entry in a table of figures */
     bool has_caption_below; /* an earlier caption was below its drawing */
     enum di_err err;
 };
@@ -152,10 +153,13 @@ static void add_section_anchors(struct anchor_builder *l, const struct rfc_secti
                                            {"Copyright Notice", "copyright"},
                                            {"Table of Contents", "toc"},
                                            {"Author's Address|Authors' Addr", "authors-addresses"}};
+    const size_t short_len = rfc_section_number_length(s->number);
 
     if (s->number[0] != '\0')
         add_anchor(l, s->line, s->end, "%s-%s", anchor_prefix(s), s->number);
     add_name_anchor(l, s->line, s->end, s->title);
+    if (s->number[short_len] != '\0')
+        add_anchor(l, s->line, s->end, "%s-%.*s", anchor_prefix(s), (int)short_len, s->number);
     /* The public sites have used both "section-A" and "appendix-A", so an appendix gets both. */
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
         add_anchor(l, s->line, s->end, "%s-%s",
@@ -183,6 +187,25 @@ static const char *read_caption(const struct rfc_line *line, char number[RFC_SEC
         return NULL;
     s += word + digits;
     return *s == '\0' || scan_word(s, ":|.| -|  ") > 0 ? s : NULL;
+}
+
+/*
+ * Is the caption at line..end an entry in a table of figures? It is if it follows the title or
+ * another entry of such a table, or if dots lead to a page number.
+ */
+static bool is_list_entry(const struct anchor_builder *l, size_t line, size_t end)
+{
+    const struct rfc_line *lines = l->text->lines;
+
+    for (size_t i = line; i < end; i++)
+        if (is_toc_entry(&lines[i]) && contains_word(lines[i].text, "....|. . .|.  .  ."))
+            return true;
+    while (line > 0 && lines[line - 1].len == 0)
+        line--;
+    return line > 0 &&
+           (line == l->list_end ||
+            scan_word(line_after_indent(&lines[line - 1]),
+                      "List of Figures|List of Tables|Table of Figures|Table of Tables") > 0);
 }
 
 /* Returns the first line of a block that has text and is not part of an earlier figure. */
@@ -258,6 +281,12 @@ static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block
             continue;
         while (end < b->end && end < i + 4 && lines[end].len > 0)
             end++;
+        if (is_list_entry(l, i, end)) {
+            while (i + 1 < b->end && lines[i + 1].len > 0)
+                i++;
+            l->free_line = l->list_end = i + 1;
+            continue;
+        }
 
         const size_t top = find_figure_top(l, b, i, end);
 

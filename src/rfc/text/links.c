@@ -57,13 +57,21 @@ static bool can_continue_scan(struct link_scanner *f)
     return f->err == DI_OK;
 }
 
+/* Returns the line that contains s, which must not precede the current line. */
+static size_t line_containing(const struct link_scanner *f, const char *s)
+{
+    size_t line = f->line;
+    while (s > f->text->lines[line].text + f->text->lines[line].len)
+        line++;
+    return line;
+}
+
 /* Adds a link. If the link spans lines, only its part on the last line is kept. */
 static void add_link(struct link_scanner *f, const char *from, const char *to, struct rfc_link link)
 {
     struct rfc_text *t = f->text;
 
-    while (to > t->lines[f->line].text + t->lines[f->line].len)
-        f->line++;
+    f->line = line_containing(f, to);
 
     const struct rfc_line *l = &t->lines[f->line];
 
@@ -256,6 +264,9 @@ static enum section_owner read_section_owner(struct link_scanner *f, const char 
     size_t n = scan_word(words, "of |in |within |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
+    /* In a list of references, "RFC 5" at the start of the next line begins the next item. */
+    if (n == 0 && scan_word(words, "RFC") > 0 && line_containing(f, words) > line_containing(f, s))
+        return OWNER_UNSPECIFIED;
     s = skip_spaces(n > 0 ? words + n : s);
     if (scan_word(s, n > 0 ? "this |the present |the current " : "above|below") > 0)
         return OWNER_THIS;
@@ -407,6 +418,7 @@ static const char *add_section_list_links(struct link_scanner *f, const char *s,
 
     if (scan_section(first, link.section) == 0 || (first == s + word && is_alnum(first[-1])))
         return s + word;
+    f->line = line_containing(f, s); /* keeps the scan linear, even if no link is added */
     memcpy(f->pending_section, link.section, sizeof(f->pending_section));
     for (const char *p = first; p != NULL; p = next_section_number(end, is_plural, is_letter))
         end = p + scan_section(p, link.section);

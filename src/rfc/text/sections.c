@@ -229,8 +229,7 @@ static enum di_err find_candidates(struct section_scanner *f)
 
 /* ---- numbers --------------------------------------------------------------------------------- */
 
-/* "3" and "3.0" are the same section. */
-static size_t length_without_dot_zero(const char *number)
+size_t rfc_section_number_length(const char *number)
 {
     size_t n = strlen(number);
 
@@ -240,7 +239,7 @@ static size_t length_without_dot_zero(const char *number)
 /* Orders shorter numbers first, ignoring case. */
 static int compare_numbers(const char *a, const char *b)
 {
-    size_t n = length_without_dot_zero(a), other = length_without_dot_zero(b);
+    size_t n = rfc_section_number_length(a), other = rfc_section_number_length(b);
 
     if (n != other)
         return n < other ? -1 : 1;

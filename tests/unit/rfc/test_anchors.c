@@ -4,6 +4,7 @@
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/blocks.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -94,6 +95,38 @@ TEST(a_figure_begins_at_its_drawing_despite_notes_and_legends)
           "   GET /widgets/1\n\n          Figure 4: Only Text" WORDS DRAWING "3.  Three" WORDS
           "          Figure 5: Only in the PDF" WORDS,
           places, COUNT(places));
+}
+
+TEST(a_line_in_a_table_of_figures_is_not_a_caption)
+{
+    static const char *const tables[] = {
+        "Figures\n\n   Figure 1: A Widget ....... 3\n   Figure 2: A Gadget ....... 4\n",
+        "   Figure 1: A Widget and All\n      Its Parts . . . . 3\n\n   Figure 2: A Gadget .4\n",
+        "List of Figures\n\n   Figure 1: A Widget\n\n   Figure 2: A Gadget\n",
+    };
+    static const struct place places[] = {
+        {"figure-1", "+---", "Figure 1"},
+        {"name-a-widget", "+---", "Figure 1"},
+        {"figure-2", NULL, NULL},
+        {"table-1", "Table 1", "12"},
+    };
+    char text[512];
+
+    for (size_t i = 0; i < COUNT(tables); i++) {
+        snprintf(text, sizeof(text),
+                 "Top\n\n%s\n1.  One" WORDS DRAWING "          Figure 1: A Widget\n\n2.  Two" WORDS
+                 "      Table 1: Sizes\n      Widget      12\n",
+                 tables[i]);
+        check(text, places, COUNT(places));
+    }
+}
+
+TEST(section_2_0_is_also_section_2)
+{
+    static const struct place places[] = {
+        {"section-2.0", "2.0", NULL}, {"section-2", "2.0", NULL}, {"section-2.1", "2.1", NULL}};
+
+    check("Top\n\n1.0 One" WORDS "2.0 Two" WORDS "2.1 More" WORDS, places, COUNT(places));
 }
 
 TEST(figures_pages_and_references_have_anchors)

@@ -168,6 +168,8 @@ static inline bool rfc_text_is_cancelled(const struct rfc_text *t, size_t step)
 
 /* Does the next line of a paragraph join this one without a space, as after "Retry-"? */
 bool rfc_line_joins_next(const struct rfc_line *l);
+/* Returns the length of a section number without a final ".0": 3 and 3.0 are the same section. */
+size_t rfc_section_number_length(const char *number);
 /* Finds a section by its number, such as "4.2" or "a.1". Returns NULL if there is none. */
 const struct rfc_section *rfc_text_find_section(const struct rfc_text *t, const char *number);
 /*
