@@ -160,6 +160,22 @@ static enum di_err write_search_or_series_page(const struct page_request *v,
     return err == DI_NOT_FOUND ? search_page(v, source, out) : err;
 }
 
+/* Within an RFC, a dotted word such as "8.3" or "X.509" is a section only if the text has it. */
+static enum di_err write_search_unless_section(const struct page_request *v,
+                                               const struct render_context *source, struct buf *out)
+{
+    const struct rfc_text *t = source->doc->text;
+    for (size_t i = 0; t != NULL && i < t->section_count; i++)
+        if (strcmp(t->sections[i].number, v->section) == 0)
+            return DI_EXISTS;
+    return search_page(v, source, out);
+}
+
+/* NEEDS_LATER_RFCS lets other peers search the RFC if this peer has no index of it. */
+static const struct route dotted_word_route = {
+    "/search", NULL, SITE_CONTENT_TYPE,
+    NEEDS_SEARCH_TERMS | NEEDS_TEXT | NEEDS_PEERS | NEEDS_LATER_RFCS, write_search_unless_section};
+
 static const struct route routes[] = {
     {"/", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, front_page},
     {"/list", NULL, SITE_CONTENT_TYPE, NEEDS_PEERS, list_page},
@@ -265,26 +281,26 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
 }
 
 /*
- * Redirects a search that names only an RFC or a section to that RFC's page. A server never sees
- * the fragment, so the page also gets the anchor as a parameter, and reports if it is missing.
+ * A server never sees the fragment, so the page also gets the anchor as a parameter, and reports if
+ * it is missing.
  */
-static void redirect_to_location(const struct search_query *q, struct wire_fault *fault)
+void route_redirect(uint32_t rfc, const char *anchor, struct wire_fault *fault)
 {
     char number[RFC_SECTION_SIZE];
     struct buf rest;
     buf_init(&rest, sizeof fault->text - sizeof "read/99999999");
-    if (rfc_anchor_parse_number(q->anchor, number)) {
+    if (rfc_anchor_parse_number(anchor, number)) {
         buf_printf(&rest, "?section=%s", number);
         markup_fragment(&rest, number);
-    } else if (scan_word(q->anchor, "name-|erratum-|line-") > 0) {
+    } else if (scan_word(anchor, "name-|erratum-|line-") > 0) {
         buf_append_char(&rest, '#');
-        html_url_component(&rest, slice_of(q->anchor));
-    } else if (q->anchor[0] != '\0') {
+        html_url_component(&rest, slice_of(anchor));
+    } else if (anchor[0] != '\0') {
         buf_append_str(&rest, "?section=");
-        html_url_component(&rest, slice_of(q->anchor));
+        html_url_component(&rest, slice_of(anchor));
         buf_append_str(&rest, "#hit");
     }
-    wire_fault_set(fault, 302, "read/%u%.*s", q->rfcs[0], (int)rest.len, buf_bytes(&rest));
+    wire_fault_set(fault, 302, "read/%u%.*s", rfc, (int)rest.len, buf_bytes(&rest));
     buf_fini(&rest);
 }
 
@@ -322,15 +338,21 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
     const struct search_query *q = &v->search.query;
     if (fault->status != 0 || !(v->route->needs & NEEDS_SEARCH_TERMS))
         return true;
+    const bool may_redirect = v->route->write == write_search_or_series_page;
     if (v->within_rfc != 0 && !restrict_search_to_rfc(v->within_rfc, &v->search.query))
         wire_fault_set(fault, 414, "'q' is too long");
-    else if (v->route->write == write_search_or_series_page && q->typed_text[0] == '\0')
+    else if (may_redirect && q->typed_text[0] == '\0')
         wire_fault_set(fault, 302, "./");
-    else if (v->route->write == write_search_or_series_page && query_is_location(q) &&
-             q->rfc_count == 1 && !v->must_list_results)
-        redirect_to_location(q, fault);
+    else if (may_redirect && query_is_location(q) && q->rfc_count == 1 && !v->must_list_results)
+        route_redirect(q->rfcs[0], q->anchor, fault);
     else if (q->typed_text[0] == '\0')
         wire_fault_set(fault, 400, "missing search terms; add ?q=WORDS to the URL");
+    if (may_redirect && v->within_rfc != 0 && !v->must_list_results && q->quoted_terms == 0 &&
+        strchr(q->typed_text, '.') != NULL &&
+        rfc_location_parse_section(slice_of(q->typed_text), true, v->section)) {
+        v->route = &dotted_word_route;
+        v->rfc = v->within_rfc;
+    }
     return true;
 }
 

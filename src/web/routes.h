@@ -27,7 +27,7 @@ struct route {
     unsigned needs; /* flags of enum route_need */
     /*
      * Renders the page, on a thread of web.c. DI_NOT_FOUND results in a 404; with NEEDS_TEXT, the
-     * output so far becomes its body.
+     * output so far becomes its body. DI_EXISTS results in a redirect to v->section of v->rfc.
      */
     enum di_err (*write)(const struct page_request *v, const struct render_context *source,
                          struct buf *out);
@@ -40,6 +40,8 @@ struct route {
  */
 bool route_find(struct slice path, struct slice query, struct page_request *v,
                 struct wire_fault *fault);
+/* Sets `fault` to a redirect to the RFC's page, at the anchor unless that is "". Pure. */
+void route_redirect(uint32_t rfc, const char *anchor, struct wire_fault *fault);
 /* Fills in v->origin from the request's Host, X-Forwarded-Proto and X-Forwarded-Prefix headers. */
 void route_parse_origin(struct slice head, struct page_request *v);
 

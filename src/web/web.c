@@ -126,6 +126,16 @@ static void respond_with_error(const struct page_job *job, enum di_err err)
     service_respond_parked(job->service, job->token, &job->remote, &response, NULL);
 }
 
+static void respond_with_redirect(const struct page_job *job)
+{
+    struct wire_fault target;
+    struct buf response;
+    route_redirect(job->request.rfc, job->request.section, &target);
+    buf_init(&response, WIRE_HEAD_MAX);
+    service_format_redirect(&response, &job->wire_request, target.text);
+    service_respond_parked(job->service, job->token, &job->remote, &response, NULL);
+}
+
 static void render_and_respond(struct render_thread *t, const struct page_job *job)
 {
     struct web *w = t->lane->web;
@@ -152,6 +162,8 @@ static void render_and_respond(struct render_thread *t, const struct page_job *j
             page_cache_put(&w->cache, job->request.rfc, &result.text_digest, page);
         service_respond_page(job->service, job->token, &job->remote, &job->wire_request,
                              route->content_type, page);
+    } else if (err == DI_EXISTS) {
+        respond_with_redirect(job);
     } else {
         respond_with_error(job, err);
     }

@@ -372,15 +372,20 @@ void service_send_error_page(struct service_request *q, int status, const char *
     shared_body_unref(page);
 }
 
+void service_format_redirect(struct buf *out, const struct wire_request *r, const char *location)
+{
+    service_head_begin(out, r, 302);
+    wire_head_field(out, "Location", location);
+    wire_head_field_u64(out, "Content-Length", 0);
+    wire_head_end(out);
+}
+
 void service_send_redirect(struct service_request *q, const char *location)
 {
     struct buf head;
     q->status = 302;
     buf_init(&head, HEAD_MAX);
-    service_head_begin(&head, q->parsed, q->status);
-    wire_head_field(&head, "Location", location);
-    wire_head_field_u64(&head, "Content-Length", 0);
-    wire_head_end(&head);
+    service_format_redirect(&head, q->parsed, location);
     service_send(q, &head, NULL);
 }
 

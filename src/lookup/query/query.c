@@ -284,12 +284,23 @@ static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i,
     return used;
 }
 
+/* Might the user mean to exclude the i-th piece, as in "-TCP" and "NOT TCP", but not "-1"? */
+static bool resembles_exclusion(const struct query_piece *pieces, size_t i, bool is_question)
+{
+    const struct query_piece *p = &pieces[i];
+    if (i > 1 && is_operator(p - 1, "NOT") && !is_question)
+        return !can_be_negated(p - 2) && !text_is_digit(*p[-2].text.p);
+    return !p->is_quoted && p->text.n > 1 && *p->text.p == '-' &&
+           words_is_letter(text_lower(p->text.p[1]));
+}
+
 bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE])
 {
     struct query_piece pieces[PIECES_MAX];
     struct query_span spans[PIECES_MAX];
     const char *texts[PIECES_MAX];
     char dropped[QUERY_BYTES_MAX + 1] = "", shown[EXCLUSIONS_SHOWN_SIZE];
+    char searched[EXCLUSIONS_SHOWN_SIZE + 32] = "";
     const size_t count = split_pieces(q->typed_text, pieces);
     size_t span_count = 0, len = 0, kept = 0;
     remark[0] = '\0';
@@ -297,6 +308,11 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
         used = count_excluding_pieces(pieces, i, count, q->is_question);
         if (used == 0 && i > 0 && i + 1 < count && is_operator(&pieces[i], "OR"))
             (void)snprintf(remark, QUERY_REMARK_SIZE, "OR is not supported, and counts as a word");
+        if (used == 0 && count > 1 && resembles_exclusion(pieces, i, q->is_question)) {
+            (void)text_sanitise(shown, sizeof shown, pieces[i].text);
+            (void)snprintf(searched, sizeof searched, "; searched for '%s' as typed", shown);
+            (void)snprintf(remark, QUERY_REMARK_SIZE, "cannot exclude words%s", searched);
+        }
         if (used == 0) {
             kept++;
             continue;
@@ -314,7 +330,8 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
         return false;
     (void)text_sanitise(shown, sizeof shown, slice_trim(slice_of(dropped)));
     (void)snprintf(remark, QUERY_REMARK_SIZE,
-                   "cannot exclude words; left out '%s' (use quotes to search for it)", shown);
+                   "cannot exclude words; left out '%s' (use quotes to search for it)%s", shown,
+                   searched);
     return replace_spans(q, spans, texts, span_count);
 }
 

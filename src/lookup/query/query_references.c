@@ -165,9 +165,6 @@ void query_parse_references(struct search_query *q, struct query_piece *pieces, 
     if (q->restricted_rfc != 0) {
         add_rfc(q, q->restricted_rfc);
         q->is_within_rfcs = true;
-        /* "4.2" alone is a section, but "42" is a term. */
-        if (count == 1 && has_byte(all, '.'))
-            mark_references(pieces, parse_section_name(pieces, count, true, q->anchor));
         read_section_of_rfc(q, pieces, count);
     }
     if (count == 0 || q->restricted_rfc != 0)

@@ -3,7 +3,9 @@
 
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
+#include "p2pdi/rfc/text/scan_helpers.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #define OPENING_CHARS USER_TEXT_SPACES "([<"
@@ -65,6 +67,27 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
         return false;
     (void)text_sanitise(anchor, RFC_ANCHOR_SIZE, slice_of(number));
     return true;
+}
+
+/* The words and signs that may precede or join the numbers of sections. */
+#define SECTION_LIST_WORDS                                                                         \
+    "section|sec|s|§|appendices|appendix|and|through|to|–|—|-|.|,|;|:|&|+|/| "
+
+bool rfc_location_is_section_list(const char anchor[RFC_ANCHOR_SIZE])
+{
+    char upper[RFC_ANCHOR_SIZE] = "", number[RFC_SECTION_SIZE];
+    size_t count = 0;
+
+    for (size_t i = 0; anchor[i] != '\0'; i++)
+        upper[i] = (char)toupper((unsigned char)anchor[i]);
+    for (size_t at = 0, n = 0; upper[at] != '\0'; at += n) {
+        n = scan_word(upper + at, SECTION_LIST_WORDS);
+        if (n == 0 && (n = scan_section(upper + at, number)) > 0)
+            count++;
+        if (n == 0)
+            return false;
+    }
+    return count > 1;
 }
 
 /* Parses the name of a series such as "bcp14", alone or at the end of a URL. */

@@ -268,29 +268,35 @@ static bool names_other_rfc(struct slice title, uint32_t own)
     return false;
 }
 
-/* Consumes the next word. Outside a link, markup ends a word too, as in "**791**" and "791|792". */
-static struct slice next_title_word(struct slice *rest)
+/*
+ * Consumes the next word. Outside a link, markup ends a word too, as in "**791**" and "791|792".
+ * *tail keeps what follows such markup, so that a long word is scanned only once.
+ */
+static struct slice next_title_word(struct slice *rest, struct slice *tail)
 {
-    skip_bullets(rest);
-    struct slice word = user_text_next_word(rest);
+    size_t n = 1;
 
-    if (word.n == 0 || memmem(word.p, word.n, "://", 3) != NULL)
-        return word;
-    for (size_t at = 1; at < word.n; at++) {
-        if (strchr("*_|<>/", word.p[at]) != NULL) {
-            *rest = (struct slice){word.p + at, (size_t)(rest->p - word.p) + rest->n - at};
-            word.n = at;
-        }
+    skip_bullets(tail);
+    user_text_skip(tail, USER_TEXT_QUOTES);
+    if (tail->n == 0) {
+        skip_bullets(rest);
+        *tail = user_text_next_word(rest);
+        if (tail->n == 0 || memmem(tail->p, tail->n, "://", 3) != NULL)
+            n = tail->n;
     }
+    while (n < tail->n && strchr("*_|<>/", tail->p[n]) == NULL)
+        n++;
+    const struct slice word = {tail->p, n};
+    *tail = slice_after(*tail, n);
     return word;
 }
 
 /* Could a number in the title be an RFC other than `own`, as in "RFC 791 (IP), 792 (ICMP)"? */
 static bool has_other_rfc(struct slice title, uint32_t own)
 {
-    struct slice rest = title, previous = SLICE("and");
+    struct slice rest = title, tail = SLICE(""), previous = SLICE("and");
 
-    for (struct slice word; (word = next_title_word(&rest)).n > 0; previous = word) {
+    for (struct slice word; (word = next_title_word(&rest, &tail)).n > 0; previous = word) {
         struct slice s = word, item;
         struct rfc_range r;
         if (rfc_set_next(&s, RFC_NUMBER_MAX, &r, &item) != RFC_SET_RANGE || r.last == own)

@@ -13,6 +13,10 @@ memo a.rfcs 404 'Pigeon Post' '' <<END
 3.  Reasons for Returning
 
    A ring MUST weigh nine grams.  The reason 1006 means fog.
+
+3.1.  Papers
+
+   A pigeon of version 2.0 shows X.509 papers at 10.0.0.0.
 END
 memo a.rfcs 1006 'Ravens' '' </dev/null
 memo b.rfcs 40 'Seeds' '' </dev/null
@@ -46,6 +50,7 @@ has_not page 'does not match'
 shows "http://$a/search?q=404&jump=0" '<h1>Results</h1>'
 
 leads 'read/404?section=99#section-99' "http://$a/search?q=404%2399"
+leads 'read/404?section=3.0#section-3' "http://$a/search?q=404%233.0"
 shows "http://$a/read/404?section=99" '#99 does not match any section'
 shows "http://$a/read/404?section=rings" 'id="hit"'
 has_not page 'does not match'
@@ -54,4 +59,9 @@ for peer in "$a" "$b"; do
     shows "http://$peer/search?q=1006&in=404" 'Reasons for Returning'
     has page 'name="in" value="404"'
     has_not page Ravens
+    for name in X.509 2.0 10.0.0.0; do
+        shows "http://$peer/search?q=$name&in=404" 'Section 3.1: Papers'
+    done
+    leads 'read/404?section=3.1#section-3.1' "http://$peer/search?q=3.1&in=404"
+    leads 'read/404?section=8.1#section-8.1' "http://$peer/search?q=section+8.1&in=404"
 done

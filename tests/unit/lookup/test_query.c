@@ -116,7 +116,12 @@ TEST(excluded_words_are_left_out_with_a_remark)
         {"key NOT tls exchange", "key exchange", "'NOT tls'"},
         {"tcp -rfc793 -\"slow start\" \"fin\"", "tcp \"fin\"", "'-rfc793 -\"slow start\"'"},
         {"quic OR sctp", NULL, "OR is not supported"},
-        {"pop3 -ERR", NULL, NULL},
+        {"pop3 -ERR", NULL, "searched for '-ERR' as typed"},
+        {"routing -IPv6", NULL, "searched for '-IPv6' as typed"},
+        {"congestion NOT TCP", NULL, "searched for 'TCP' as typed"},
+        {"congestion -udp -TCP", "congestion -TCP", "for it); searched for '-TCP' as typed"},
+        {"pop3 \"-ERR\"", NULL, NULL},
+        {"-ERR", NULL, NULL},
         {"404 NOT FOUND", NULL, NULL},
         {"SHOULD NOT retry", NULL, NULL},
         {"do not retry", NULL, NULL},
@@ -125,7 +130,7 @@ TEST(excluded_words_are_left_out_with_a_remark)
         {"can a server NOT send a body", NULL, NULL},
         {"key \"-tls\" \"NOT ssh\"", NULL, NULL},
         {"keep-alive - offset -1 --date", NULL, NULL},
-        {"-tls key", NULL, NULL},
+        {"-tls key", NULL, "searched for '-tls' as typed"},
         {"NOT tls", NULL, NULL},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -144,8 +149,9 @@ TEST(a_search_within_an_rfc_stays_there)
     static const struct {
         const char *typed, *anchor;
         size_t term_count;
-    } cases[] = {{"1006", "", 1},       {"20", "", 1},  {"rfc 2119", "", 1}, {"bcp14", "", 1},
-                 {"close -tls", "", 1}, {"the", "", 1}, {"7.4", "7.4", 0},   {"section 7", "7", 0}};
+    } cases[] = {{"1006", "", 1},       {"20", "", 1},        {"rfc 2119", "", 1}, {"bcp14", "", 1},
+                 {"close -tls", "", 1}, {"the", "", 1},       {"7.4", "", 1},      {"X.509", "", 1},
+                 {"§7.4", "7.4", 0},    {"section 7", "7", 0}};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct search_query q;
         char remark[QUERY_REMARK_SIZE];

@@ -209,3 +209,18 @@ TEST(a_random_list_means_exactly_its_rfcs_or_is_refused)
 {
     SEEDED_ROUNDS(20000, play_list);
 }
+
+/* This takes hours if the rest of the word is scanned again after each slash. */
+TEST(a_long_word_in_a_title_is_scanned_once)
+{
+    struct buf line;
+
+    buf_init(&line, (size_t)8 << 20);
+    buf_append_str(&line, "RFC 791 ");
+    while (line.len < (size_t)4 << 20)
+        buf_append_str(&line, "a/");
+    assert_string_equal(parse(buf_slice(&line)), "791,");
+    buf_append_str(&line, "792");
+    assert_string_equal(parse(buf_slice(&line)), "line 1");
+    buf_fini(&line);
+}

@@ -178,6 +178,8 @@ void service_send_error_page(struct service_request *q, int status, const char *
 bool service_client_is_browser(struct service_request *q);
 /* Responds to an HTTP request with 302. The location must not contain control characters. */
 void service_send_redirect(struct service_request *q, const char *location);
+/* Formats that response, for a parked request. */
+void service_format_redirect(struct buf *out, const struct wire_request *r, const char *location);
 
 /* Maps an HTTP path to a list. */
 struct service_route {

@@ -18,7 +18,7 @@
 #define QUERY_PREFIXES_MAX 3
 #define QUERY_FORMS_MAX 80
 #define QUERY_RFCS_MAX 16
-#define QUERY_REMARK_SIZE 160
+#define QUERY_REMARK_SIZE 224
 
 /* A byte range in the typed query. */
 struct query_span {
@@ -115,8 +115,8 @@ bool query_replace_terms(struct search_query *q, const char *const texts[QUERY_T
 bool query_split_log_terms(struct search_query *q);
 /*
  * Drops the words that the user meant to exclude, as in "-tls" and "NOT tls", since searching for
- * them would do the opposite. Writes a remark about such unsupported operators, or "". Returns
- * whether words were dropped.
+ * them would do the opposite. Keeps "-ERR", which may be a name. Writes a remark about all such
+ * unsupported operators, or "". Returns whether words were dropped.
  */
 bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE]);
 /* Drops the "ok" from a question such as "is it ok to". Returns false if there is no such word. */
