@@ -77,6 +77,8 @@ bool text_parse_http_date(struct slice s, int64_t now_s, int64_t *out_s)
     };
     char text[64];
 
+    if (s.n == 0) /* most requests have no date, and strptime is slow */
+        return false;
     (void)text_sanitise(text, sizeof text, s);
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
         struct tm t = {0};

@@ -25,9 +25,14 @@ struct rule_parser {
     uint32_t min_repeat, max_repeat; /* bounds of a "#" list; max_repeat 0 means no limit */
 };
 
+/* This runs on whole texts, and strspn would build a table of the letters for each call. */
 struct slice grammar_scan_name(const char *p)
 {
-    return (struct slice){p, strspn(p, LETTERS) > 0 ? strspn(p, LETTERS DIGITS "-") : 0};
+    size_t n = 0;
+    if (is_upper(*p) || is_lower(*p))
+        while (is_alnum(p[n]) || p[n] == '-')
+            n++;
+    return (struct slice){p, n};
 }
 
 void grammar_append_ascii(struct buf *out, const char *text)
