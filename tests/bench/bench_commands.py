@@ -82,10 +82,10 @@ def make_home(network, program, source, home):
 class User:
     """Runs one program on the near host."""
 
-    def __init__(self, network, program, home, options):
+    def __init__(self, network, program, home, options, port):
         self.network, self.program, self.home, self.options = network, program, home, options
         self.near, self.far = network.hosts
-        self.web_peer, self.port = None, PAGE_PORT + len(network.programs)
+        self.web_peer, self.port = None, port
 
     def start(self, *command):
         return self.network.start(self.near, command, self.home)
@@ -173,7 +173,8 @@ def run_place(args, library, place):
                 home = network.new_home()
             else:
                 home = make_home(network, program, source, args.work / f"{library}-user{number}")
-            users.append(User(network, program, home, options if place == "peer" else [*options, "--share", "rfcs"]))
+            own_options = options if place == "peer" else [*options, "--share", "rfcs"]
+            users.append(User(network, program, home, own_options, PAGE_PORT + number))
         for row in rows:
             command = row.format(source=source, work=args.work)
             users[0].measure(command)  # fills the holder's caches
