@@ -20,5 +20,4 @@ has_not again.err '0 files, '
 expect 0 key key new --key "$work/theirs"
 start_rs locked --key "$work/theirs"
 expect 3 keyless peers --rs "$rs" --key none
-has keyless.err 'p2pdi key add'
-has_not keyless.err 'the same --key' 'and --key'
+grep -q 'run p2pdi key add$' keyless.err || fail 'the hint is missing, or asks for options such as --key none'

@@ -15,10 +15,10 @@ memo() {
 }
 # The results of the last command, without the times of the events.
 results() { sed -E 's/"t":[0-9.]+,//' "$1.log"; }
-# whole NAME ARGUMENT...: runs p2pdi, whose answer lacks nothing but RFC 50, which nobody can search.
+# whole NAME ARGUMENT...: runs p2pdi, which must report no gap in its answer but the one in $unsearched.
 whole() {
     expect 0 "$@"
-    ! grep -qvE 'searched for:|RFCs shown may be obsolete|RFC 50 is held only' "$1.err" || fail "p2pdi ${*:2}: no whole answer"
+    [[ $(grep -vE 'searched for:|RFCs shown may be obsolete' "$1.err") == "$unsearched" ]] || fail "p2pdi ${*:2}: wrong notes"
 }
 get() { curl -sS --noproxy '*' -o page -w '%{http_code}' "$@"; }
 
@@ -81,9 +81,13 @@ b=$at
 memo off.rfcs 50 'Ostriches' '' 'An ostrich runs.'
 start_peer off --search=no --trace
 offer off 1
+cp -r off.rfcs fifty
+unsearched=''
+whole local_fifty search pigeon --share fifty --rs "$rs"
+whole local_fifty_info info 40 --share fifty --rs "$rs"
+unsearched='p2pdi: results may be incomplete: RFC 50 is held only by peers that do not support searching'
 whole far_info info --json 10 40 --rs "$rs"
 whole far search --json avian mail --rs "$rs"
-has far.err 'RFC 50 is held only by peers that do not support searching'
 diff <(results alone) <(results far) || fail 'an empty machine finds something else'
 diff <(results alone_info) <(results far_info) || fail 'an empty machine knows something else'
 # Only one of the two peers has "millet", and only the other one "shelter".

@@ -42,17 +42,21 @@ cp all/{rfc20.txt,errata.json} two.rfcs
 cp all/rfc30.txt three.rfcs
 
 # look OUT SITE OPTION... -- LOOKUP: writes the facts to OUT.facts, and everything that the user sees to OUT.seen.
+# The last fact is the exit status, MCP's isError or the HTTP status.
 look() {
     local to=$1 site=$2 options=("${@:3:$#-4}" --state "$work/$1.state") words rc=0
     read -ra words <<<"${*: -1}"
     case ${words[0]} in
     command) "$P2PDI" "${words[@]:1}" "${options[@]}" >"$to.facts" 2>"$to.seen" </dev/null || rc=$? ;;
     list) "$P2PDI" "${words[@]:1}" --json "${options[@]}" 2>"$to.seen" | tee "$to.raw" |
-        jq -c 'select(.rfc) | [.rfc, .title, .year, .status]' >"$to.facts" || true ;;
-    mcp) request 1 "${words[1]}" "${words[2]}" | cat - <(echo) | "$P2PDI" mcp "${options[@]}" 2>/dev/null |
-        jq -r '.result.content[0].text' | tee "$to.seen" | sed '/^Notes on this call/,$d' >"$to.facts" ;;
+        jq -c 'select(.rfc) | [.rfc, .title, .year, .status]' >"$to.facts" || rc=$? ;;
+    mcp)
+        request 1 "${words[1]}" "${words[2]}" | cat - <(echo) | "$P2PDI" mcp "${options[@]}" 2>/dev/null >"$to.reply"
+        rc=$(jq '.result.isError' "$to.reply")
+        jq -r '.result.content[0].text' "$to.reply" | tee "$to.seen" | sed '/^Notes on this call/,$d' >"$to.facts"
+        ;;
     page)
-        curl -sS --noproxy '*' --retry 30 --retry-delay 1 "$site${words[1]}" >"$to.seen"
+        rc=$(curl -sS --noproxy '*' --retry 30 --retry-delay 1 -o "$to.seen" -w '%{http_code}' "$site${words[1]}")
         sed -E '/class="notice"|>Formats<|>Text</d; s/ rel=nofollow|on another peer | title="[^"]*"//g' "$to.seen" >"$to.facts"
         ;;
     esac
