@@ -22,6 +22,7 @@
 # The clock runs from the launch of the receivers (task 2: of all) to the last `complete`: registering, peer list
 # and indexes are in it. P0 runs with its hashes cached and nothing compressed. The fluid bound is what no scheme that sends
 # the bytes as they are can beat (Kurose & Ross), links counted by what frames leave for payload: 1448 of 1514 bytes.
+# Our times come from the timestamps of log files, which the kernel rounds down, so they may be up to 4 ms too short.
 set -eu
 . "$(dirname "$0")/lib.sh"
 . "$here/net.sh"

@@ -5,6 +5,7 @@
 # beside the clients (pids of both go to $servers); NAME_client HOST runs on each host that wants documents and
 # returns when $dir/gotHOST has them. What they leave running is ended afterwards. Only BitTorrent verifies, and none syncs;
 # `sync -f` follows outside the clock, and its time is added in a column of its own.
+# nginx sends the files as they are, nginx-gz compresses them on the fly, and nginx-gzs before the clock starts.
 
 . "$here/torrents.sh"
 

@@ -4,6 +4,9 @@
  * replaced at link time (world_calls.c); what stands behind is virtual time, a scheduler that draws
  * who goes next, a network that delays, cuts and breaks, and disks that lose what was not synced.
  * One seed says all that happens.
+ * Not simulated: inotify (a library scans its directory instead), corruption of more than one
+ * peer's data, and real sleep (a machine only pauses its threads and clocks). After a restart of
+ * the server during which the wall clock changed, TTLs are checked only for their range.
  */
 #ifndef P2PDI_TESTS_SIM_WORLD_H
 #define P2PDI_TESTS_SIM_WORLD_H

@@ -4,6 +4,7 @@
 # Every document arrives unchanged. In a full run that takes at most 1.5 times the time without the bad holders. All
 # holders send at a limited rate, so that times can be compared.
 # ROUNDS=n, DOCUMENTS=n, BYTES=n of each, RATE=bytes/s of each holder; CASES='lies killed'.
+# Not tested here: several hosts, or hosts that accept no connections (the kernel accepts them for a stopped process).
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"
 

@@ -2,6 +2,7 @@
 # The state on disk was damaged while no program ran: cut off, zeroed or overwritten. The registration server starts
 # with all records, or refuses with the command that repairs them; it never loses records silently. A peer registers
 # as new, and hashes or fetches documents again. It says so, and serves only correct documents.
+# Not tested here: a flipped bit within a record, and the loss of the end of the server's write-ahead log.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

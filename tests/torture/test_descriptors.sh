@@ -2,6 +2,7 @@
 # A peer and a server have 64 descriptors, and 200 clients stay connected. Those who got a connection are served, the
 # others are told to come back. Neither program wastes processor time, and both recover when the clients leave.
 # A receiver with as few descriptors downloads hundreds of documents from many holders.
+# Not tested here: clients on other machines.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -2,6 +2,8 @@
 # The disk is full from byte k on, for every k of a document, its cookie and its hash cache, and of a registry's
 # commit: nothing partial is visible, the error is clear, what was acknowledged stays, and with room again all goes on.
 # A limit on the size of files stands for the disk, since it can be set to the byte.
+# Not tested here: a failing fsync, which the unit tests cover. If the server's own write-ahead log (4 MB) has filled
+# the disk, the server rejects registrations until something else frees space.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -5,7 +5,8 @@
 # call, and then at every call. In short: one of PART=6 places, at its first call or at a later one, and without the
 # two long scenes.
 # SCENES="get rs" and MODES="once later on" choose, RUNS=n limits.
-# Not tested here: getentropy (the program aborts on purpose), locks, and calls inside libraries.
+# Not tested here: getentropy (the program aborts on purpose), locks, calls inside libraries, two failures at once,
+# each caller of a shared helper, and the code of mirror, doctor, top and updates by rsync.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/integration/helpers/lib_web.sh
@@ -179,7 +180,7 @@ scene_rs_screen() {
 scene_lab() {
     once experiment --help
     mkdir -p lab
-    once experiment --task 1 --peers 2 --files 3 --out lab
+    once experiment --task 1 --peers 2 --files 3 --up 0 --out lab
 }
 
 # network NAME: a peer offers at $rs what fill_NAME has put into NAME.rfcs. $own names an empty library. Its state

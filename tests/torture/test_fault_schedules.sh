@@ -4,6 +4,8 @@
 # refused. Each download ends in time: with all documents, or with the exit code and an event for each missing document
 # that names the holders and their errors. No wrong document is visible.
 # SCHEDULES=n. Each schedule has a seed of its own.
+# Not tested here: loss or reordering below TCP, and whether a failed download could have succeeded, unless all holders
+# refused it.
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"
 

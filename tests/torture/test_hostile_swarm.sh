@@ -3,6 +3,8 @@
 # takes at most three times as long as from the honest ones alone. ROUNDS=n, DOCUMENTS=n, RATE=bytes/s of each
 # honest holder, EACH=n of each behaviour; BEHAVIOURS='lies bombs'. Each round runs once more with --trust, beside liars who
 # agree and outnumber the honest ones.
+# Not tested here: several hosts, or forgers that collude without --trust. On a busy machine, the honest holders may
+# respond so late that a forged edition wins.
 scripts=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/torture/swarm.sh
 source "$(dirname "$0")/swarm.sh"

@@ -3,6 +3,7 @@
 # reported done is lost, and the next run asks for no byte that lay on the disk: only what was in flight is fetched
 # again. A download that ends before its kill is compared and begins anew. KILLS=n, DOCUMENTS=n; SOURCE=DIR takes a
 # real library.
+# Not tested here: power cuts, because the kernel still writes out the data of a killed process.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The registration server is killed (-9) at random moments under load, over and over: every REGISTER and LEAVE that it
 # acknowledged is there after the restart, with the same cookie and number, and it is ready at once.
+# Not tested here: power cuts, because the kernel still writes out the data of a killed process.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

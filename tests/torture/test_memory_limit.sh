@@ -1,6 +1,7 @@
 #!/bin/bash
 # A peer and a server get no more memory while many clients connect. They refuse clients and go on; with memory again
 # they serve all. The limit is set while they run, a little above what they use.
+# Not tested here: cgroup memory limits, under which the kernel kills the process.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

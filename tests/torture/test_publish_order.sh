@@ -1,6 +1,7 @@
 #!/bin/bash
 # The order of system calls of a real download, seen from outside: a document's bytes are written, then on the disk,
 # then it gets its name, then the directory is on the disk, and only then it is reported. The same for the cookie.
+# Not tested here: whether the disk preserves that order.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Silent, slow-reading and slow-sending clients by the thousand on four workers: others are served as if they were
 # not there, none of them is refused, and memory stays in bounds.
+# Not tested here: clients on other machines, or more than 16,384 clients.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The registration server is away while a thousand peers want to renew. It comes back with its records or without.
 # All peers register again, spread over the time of their back-off.
+# These are not complete peers: one process runs the registration code on a thousand threads.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

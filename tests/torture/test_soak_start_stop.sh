@@ -2,6 +2,7 @@
 # Programs start and are ended by SIGTERM at random moments, many times: receivers during a download, peers that serve,
 # servers under load. Each ends with the right exit code, in a full run within two seconds. It has left the server and
 # lost nothing.
+# Not tested here: a disk under heavy load from other programs, on which an exit may take longer.
 # shellcheck source=tests/torture/lib.sh
 source "$(dirname "$0")/lib.sh"
 

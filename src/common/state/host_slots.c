@@ -6,6 +6,10 @@
  * after a crash.
  *
  * The main thread acquires the slot, after which nothing changes.
+ *
+ * A computer's identity is its host name and boot id, so after a rename, new commands count as
+ * another computer's. On a local disk, 9p or FUSE, a command takes a slot only if another computer
+ * has written the file; this is meant for the file server that exports the directory.
  */
 #include "p2pdi/common/state/host_slots.h"
 

@@ -1,4 +1,15 @@
-/* The macOS implementation of host.h. No test runs this file, so keep it small. Any thread. */
+/*
+ * The macOS implementation of host.h. No test runs this file, so keep it small. Any thread.
+ *
+ * Expected differences from Linux:
+ *  - A peer scans for new files every 5 s, and reports skipped files only at startup.
+ *  - A peer cannot detect battery power, and may be slow to notice that a client has disconnected.
+ *  - A peer that crashes and returns from another address may get a new id.
+ *  - `mcp` must read from a pipe, not a terminal.
+ *  - `top` needs --state to find another state directory, and a socket path of at most 103 bytes.
+ *  - A server slows down as its connections multiply, and its listen backlog is only 128.
+ *  - Outgoing connections use ports from 49152, so a server may find port 65423 in use.
+ */
 #include "p2pdi/common/system/host.h"
 
 #include <crt_externs.h>

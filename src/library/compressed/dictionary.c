@@ -1,4 +1,10 @@
-/* Selects and reads the samples that make up a dictionary. Any thread. */
+/*
+ * Selects and reads the samples that make up a dictionary. Any thread.
+ *
+ * Peers with the same RFCs build the same dictionary. If a sampled RFC changes or is removed, the
+ * dictionary is rebuilt and the library recompressed, so that no fragment of a removed file is
+ * served.
+ */
 #include "dictionary.h"
 
 #include "p2pdi/library/compressed/compressed.h"

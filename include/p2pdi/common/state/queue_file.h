@@ -1,4 +1,4 @@
-/* Sets of RFCs, each with a holder, and the file that stores them (docs/FILES.md, "queue"). */
+/* Sets of RFCs, each with a holder, and the file that stores them (docs/FILES.md, "Formats"). */
 #ifndef P2PDI_STATE_QUEUE_FILE_H
 #define P2PDI_STATE_QUEUE_FILE_H
 

@@ -1,4 +1,9 @@
-/* Examines RFC files that are unusable or have rotted on disk, for `verify`. Main thread. */
+/*
+ * Examines RFC files that are unusable or have rotted on disk, for `verify`. Main thread.
+ *
+ * The cached hash may be the wrong one. It is corrected silently if the file matches a trusted
+ * list, or if more of the other holders have the file's current hash.
+ */
 #include "damage.h"
 
 #include "p2pdi/front/setup/signed_list.h"
