@@ -284,13 +284,16 @@ static size_t count_excluding_pieces(const struct query_piece *pieces, size_t i,
     return used;
 }
 
-/* Might the user mean to exclude the i-th piece, as in "-TCP" and "NOT TCP", but not "-1"? */
+/*
+ * Might the user mean to exclude the i-th piece, as in "-TCP" and "NOT TCP"? That is unlikely for a
+ * number, an option such as "-L", and RFC 2119's "NOT RECOMMENDED".
+ */
 static bool resembles_exclusion(const struct query_piece *pieces, size_t i, bool is_question)
 {
     const struct query_piece *p = &pieces[i];
-    if (i > 1 && is_operator(p - 1, "NOT") && !is_question)
+    if (i > 1 && is_operator(p - 1, "NOT") && !is_question && !is_operator(p, "RECOMMENDED"))
         return !can_be_negated(p - 2) && !text_is_digit(*p[-2].text.p);
-    return !p->is_quoted && p->text.n > 1 && *p->text.p == '-' &&
+    return !p->is_quoted && p->text.n > 2 && *p->text.p == '-' &&
            words_is_letter(text_lower(p->text.p[1]));
 }
 

@@ -123,6 +123,8 @@ TEST(excluded_words_are_left_out_with_a_remark)
         {"pop3 \"-ERR\"", NULL, NULL},
         {"-ERR", NULL, NULL},
         {"404 NOT FOUND", NULL, NULL},
+        {"compression NOT RECOMMENDED", NULL, NULL},
+        {"ssh -L", NULL, NULL},
         {"SHOULD NOT retry", NULL, NULL},
         {"do not retry", NULL, NULL},
         {"must NOT cache", NULL, NULL},
