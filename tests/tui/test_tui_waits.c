@@ -37,6 +37,22 @@ static void start_slow_holder(int size_bytes, const char *options_of_taker)
     });
 }
 
+/* Starts the slow holder, and peer 3, which holds only RFC 90009. */
+static void start_two_holders(const char *options_of_taker)
+{
+    stage_document(OTHER, 90009, 5000);
+    start_slow_holder(50000, options_of_taker);
+    stage_play((const struct stage_step[]){
+        {OTHER, START, "--manual"},
+        {OTHER, PRESS, "r"},
+        {OTHER, SEE, "1 here"},
+        {OTHER, SEE, "TTL * reachable "},
+        {TAKER, PRESS, "p:rfcquery 3" ENTER},
+        {TAKER, SEE, "6 known"},
+        {0},
+    });
+}
+
 STAGE_TEST(the_queue_has_the_order_of_the_wishes)
 {
     start_slow_holder(50000, "--manual");
@@ -118,15 +134,8 @@ STAGE_TEST(the_latest_times_follow_a_running_download)
 
 STAGE_TEST(the_latest_times_do_not_displace_a_download_without_a_holder)
 {
-    stage_document(OTHER, 90009, 5000);
-    start_slow_holder(50000, "--manual");
+    start_two_holders("--manual");
     stage_play((const struct stage_step[]){
-        {OTHER, START, "--manual"},
-        {OTHER, PRESS, "r"},
-        {OTHER, SEE, "1 here"},
-        {OTHER, SEE, "TTL * reachable "},
-        {TAKER, PRESS, "p:rfcquery 3" ENTER},
-        {TAKER, SEE, "6 known"},
         {OTHER, FREEZE, ""},
         {TAKER, PRESS, ":get 90009" ENTER},
         {TAKER, SOON, "90009 Sample *requested"},
@@ -191,15 +200,8 @@ STAGE_TEST(enter_on_another_rfc_shares_the_rate_of_its_holder)
 
 STAGE_TEST(a_download_waits_for_a_downloader)
 {
-    stage_document(OTHER, 90009, 5000);
-    start_slow_holder(50000, "--manual --downloads 1");
+    start_two_holders("--manual --downloads 1");
     stage_play((const struct stage_step[]){
-        {OTHER, START, "--manual"},
-        {OTHER, PRESS, "r"},
-        {OTHER, SEE, "1 here"},
-        {OTHER, SEE, "TTL * reachable "},
-        {TAKER, PRESS, "p:rfcquery 3" ENTER},
-        {TAKER, SEE, "6 known"},
         {TAKER, PRESS, ":get 90001" ENTER},
         {TAKER, SEE, "{47-49} kB left"},
         {TAKER, PRESS, "1Gd"},
