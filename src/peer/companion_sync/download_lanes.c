@@ -85,6 +85,7 @@ static struct companion_offer *find_hedge_offer_locked(struct companion_sync *t,
 {
     const int64_t now_us = clock_mono_us(), relayed_us = t->env->last_relay_request_us;
     const double down_rate = (double)STATS_GET(&t->env->stats, down_limit_bytes) / CLOCK_US_PER_S;
+    /* No holder can deliver faster than --down allows, so the limit may rule out a hedge. */
     const double fastest_us = down_rate > 0 ? (double)first->size_bytes / down_rate : 0;
     struct companion_offer *offers = t->offers[first->companion], *best = NULL;
     if (now_us < t->next_hedge_us || (relayed_us != 0 && now_us < relayed_us + CHAINED_US))
