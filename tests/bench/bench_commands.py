@@ -35,7 +35,9 @@ LOOKUPS = ["check /usr/include", "check {work}/cited.c", "info 2616", "info 9000
 ROWS = {"local": ["status", "library", "update --from {source} 9110", "update --from {source}", *LOOKUPS],
         "peer": ["peers", "peer --web off -c 'register; rfcquery; index caching'", "curl /rfc/rfc9110.txt",
                  "curl /errata.json", *LOOKUPS],
-        "member": ["status", "ls", "verify", "get all", "get 9110", "search cache freshness", "info 2616"]}
+        "member": ["status", "ls", "verify", "get all", "get 9110", "get {long_list}", "search cache freshness",
+                   "info 2616"]}
+LONG_LIST = " ".join(map(str, range(1001, 8001, 2)))
 TABLE = r"peer: (check /usr|info 2616|read 9110|curl /rfc/)"  # the rows of PERFORMANCE.md
 
 Cost = namedtuple("Cost", "elapsed_s cpu_s bytes")
@@ -176,7 +178,7 @@ def run_place(args, library, place):
             own_options = options if place == "peer" else [*options, "--share", "rfcs"]
             users.append(User(network, program, home, own_options, PAGE_PORT + number))
         for row in rows:
-            command = row.format(source=source, work=args.work)
+            command = row.format(source=source, work=args.work, long_list=LONG_LIST)
             users[0].measure(command)  # fills the holder's caches
             for user in users[1:] if place != "peer" else []:
                 user.measure(command)

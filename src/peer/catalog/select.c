@@ -16,6 +16,7 @@
 #include <string.h>
 
 #define BATCH_SIZE ((size_t)256)
+#define SHORT_RANGE_MAX 256
 
 void numbers_add(struct rfc_numbers *s, uint32_t n)
 {
@@ -130,11 +131,25 @@ static bool collect_missing_row(void *arg, const struct rfc_entry *e)
     return s->numbers->err == DI_OK;
 }
 
+/*
+ * Visits the rows in the range. The numbers of a short range are looked up one by one, because a
+ * request may list thousands of them, and a walk always starts at the first row of the index.
+ */
+static void walk_range(struct catalog *c, struct range_walk *s)
+{
+    if (s->last - s->first >= SHORT_RANGE_MAX) {
+        catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_missing_row, s);
+        return;
+    }
+    for (uint32_t rfc = s->first; rfc <= s->last; rfc++)
+        catalog_walk_rfc(c, rfc, collect_missing_row, s);
+}
+
 enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t last,
                                    const struct addr *from, struct rfc_numbers *out)
 {
     struct range_walk s = {.numbers = out, .first = first, .last = last, .only_holder = from};
-    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_missing_row, &s);
+    walk_range(c, &s);
     return out->err;
 }
 
@@ -189,7 +204,7 @@ bool select_is_rfc_set_final(struct catalog *c, const struct get_request *reques
                                .only_holder = request->has_from ? &request->from : NULL};
         if (s.first == s.last)
             continue;
-        catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_missing_row, &s);
+        walk_range(c, &s);
         if (s.known_count != s.last - s.first + 1)
             return false;
     }
