@@ -48,7 +48,6 @@ enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e)
     }
 
     struct trust_config cfg = {.should_accept_unlisted = options_flag(o, OPT_UNLISTED),
-                               .should_report_old_list = w->needs->reports_old_list,
                                .state_dir = options_text(o, OPT_STATE)};
 
     if (options_text(o, OPT_TRUST) != NULL)

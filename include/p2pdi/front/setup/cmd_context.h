@@ -39,7 +39,6 @@ struct cmd_needs {
     bool reports_missing_library;   /* the command itself reports a missing library */
     bool needs_only_rfc_index;      /* needs only rfc-index.txt; the library need not exist */
     bool needs_complete_data; /* the result is pass or fail, so data from peers is essential */
-    bool reports_old_list;    /* warn if the library's signed list has been superseded */
     bool sends_search_terms;
     bool needs_server;       /* if false, a missing server is reported only when a lookup fails */
     bool may_ask_any_server; /* may query a discovered server without approval, but not its peers */

@@ -12,11 +12,6 @@
 struct trust_config {
     struct sshsig_signers signers;
     bool should_accept_unlisted;
-    /*
-     * Warn if a directory's own list has been superseded. That is usual after `read`, which saves a
-     * newer list only in the state directory.
-     */
-    bool should_report_old_list;
     const char *state_dir; /* directory in which the newest lists are saved; may be NULL */
 };
 
