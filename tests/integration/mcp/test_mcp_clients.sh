@@ -8,7 +8,7 @@ here=$(dirname "$(realpath "$0")")
 
 packages=$here/../../../build/mcp
 if ! command -v node >/dev/null || [[ ! -f $packages/installed ]]; then
-    echo 'needs Node.js 20 and some packages of npm: tests/mcp/install gets them'
+    echo 'needs Node.js 26 and some packages of npm: tests/mcp/install gets them'
     exit 77
 fi
 pigeons lib
