@@ -23,15 +23,12 @@ static enum di_err read_file(const char *path, struct buf *out)
 {
     FILE *f = fopen(path, "re");
     char *room = NULL;
-    size_t n = 1;
 
     buf_init(out, DOCUMENT_BYTES_MAX);
     if (f == NULL)
         return di_err_from_errno(errno);
-    while (n > 0 && (room = buf_reserve(out, 65536)) != NULL) {
-        n = fread(room, 1, 65536, f);
-        buf_commit(out, n);
-    }
+    while (!feof(f) && !ferror(f) && (room = buf_reserve(out, 65536)) != NULL)
+        buf_commit(out, fread(room, 1, 65536, f));
 
     enum di_err err = ferror(f) ? di_err_from_errno(errno) : buf_status(out);
 

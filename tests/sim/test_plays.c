@@ -214,7 +214,7 @@ static void add_plays(const char *path)
 
     if (getdelim(&rest, &room, '\0', file) <= 0 || strsep(&rest, "#")[0] != '\0')
         abort();
-    (void)fclose(file);
+    (void)fclose(file); // NOLINT(clang-analyzer-unix.Malloc): the tests keep the text
     while (rest != NULL) {
         const char *title = strsep(&rest, "\n") + strlen(" ");
         char *text = must(strsep(&rest, "#"));

@@ -77,8 +77,8 @@ printf 'unit/test_new\nunit/test_half:gone why\n' >>tests/lists/excused
 expect 1 'excused: unit/test_new is no test, or lacks its reason.*unit/test_half:gone is no test' .ci/unrun
 
 # Only a good verdict of clang-tidy is remembered, and only for the same text, flags and configuration.
-play bin/clang <<<'cat x.c'
-play bin/clang-tidy <<'END'
+play bin/clang-22 <<<'cat x.c'
+play bin/clang-tidy-22 <<'END'
 [[ $1 == --version || ! -e flawed ]] || { echo 'a flaw'; exit 1; }
 END
 touch x.c .clang-tidy
@@ -93,7 +93,7 @@ done
 expect 0 '^$' tests/linters/tidy x.c
 
 # The analyzer follows fewer paths only in a file that the last release has, too.
-play bin/clang-tidy <<'END'
+play bin/clang-tidy-22 <<'END'
 [[ $1 == --version ]] || { echo "$*" >>calls; cat calls; exit 1; }
 END
 git init -q
@@ -109,6 +109,6 @@ expect 1 '-DLAST$' tests/linters/tidy x.c -DLAST
 expect 1 '^$' grep max-nodes calls
 
 # A finding that only the shallow run makes does not count.
-play bin/clang-tidy <<<'[[ $* != *max-nodes* ]]'
+play bin/clang-tidy-22 <<<'[[ $* != *max-nodes* ]]'
 : >x.c
 expect 0 '^$' tests/linters/tidy x.c -DLAST

@@ -82,6 +82,7 @@ void leftovers_add(struct leftovers *l, const char *name, uint32_t rfc, uint64_t
     DL_APPEND(l->list, o);
     l->total_bytes += bytes;
     trim_rfc_parts_locked(l, rfc, PARTS_PER_RFC);
+    // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): trimming keeps the newest part
     while (l->total_bytes > BYTES_MAX && l->list->next != NULL)
         delete_locked(l, l->list);
     lock_release(&l->lock);

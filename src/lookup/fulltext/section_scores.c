@@ -459,10 +459,10 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
     if (best.count == 0 && ps->title_matches.in_heading == 0)
         best = best_in_rest;
     out->text_score = (uint32_t)fmin(1 + 1000 * fmax(text, 0), SCORE_TEXT_MAX);
-    for (out->passage_count = 0; out->passage_count < best.count; out->passage_count++) {
-        out->passages[out->passage_count] = best.items[out->passage_count].passage;
-        out->passage_scores[out->passage_count] =
-            (float)best.items[out->passage_count].weighted_score;
+    out->passage_count = (uint16_t)best.count;
+    for (size_t i = 0; i < best.count; i++) {
+        out->passages[i] = best.items[i].passage;
+        out->passage_scores[i] = (float)best.items[i].weighted_score;
     }
     if (ps->title_matches.in_heading != 0 && query_may_be_subject(ps->query))
         promote_topic_section(ps, out);

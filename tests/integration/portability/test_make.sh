@@ -22,3 +22,10 @@ links
 has make.log -fuse-ld=gold
 links LDFLAGS=-Wl,-z,pack-relative-relocs
 has_not make.log -fuse-ld=gold
+
+# A compiler that is too old is named before anything is built.
+printf '#!/bin/sh\nexec cc -U__clang__ -U__GNUC__ -D__GNUC__=15 "$@"\n' >old-cc
+chmod +x old-cc
+! env -i PATH="$work:$PATH" make -C tree CC=old-cc -n >make.log 2>&1 || fail 'make accepts GCC 15'
+has make.log "'old-cc' is too old" 'GCC 16'
+has_not make.log main.c

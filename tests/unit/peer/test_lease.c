@@ -280,7 +280,7 @@ static const char *find_fault(const struct model *m)
 static void play_order(const struct model *start, unsigned order, bool is_busy)
 {
     struct model m = *start;
-    const unsigned base = EVENT_COUNT * GAP_COUNT;
+    const unsigned base = (unsigned)EVENT_COUNT * GAP_COUNT;
 
     for (unsigned i = 0, rest = order; i < EVENTS_MAX; i++, rest /= base) {
         play_event(&m, (enum event)(rest % base / GAP_COUNT), i);
@@ -301,7 +301,7 @@ static void play_all_orders(const struct model *start)
     unsigned count = 1;
 
     for (unsigned i = 0; i < EVENTS_MAX; i++)
-        count *= EVENT_COUNT * GAP_COUNT;
+        count *= (unsigned)EVENT_COUNT * GAP_COUNT;
     for (unsigned order = 0; order < count; order++) {
         play_order(start, order, false);
         play_order(start, order, true);
