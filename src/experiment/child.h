@@ -8,7 +8,6 @@
 #include "p2pdi/common/base/buf.h"
 
 #include <poll.h>
-#include <stdbool.h>
 #include <sys/types.h>
 
 struct child {

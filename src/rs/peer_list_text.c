@@ -141,7 +141,7 @@ static enum list_lifetime read_version(void *ctx, const struct list_key *key,
                                        char version[PAGE_VERSION_SIZE])
 {
     struct registry *g = ((const struct rs *)ctx)->registry;
-    _Static_assert(PAGE_VERSION_SIZE == CHANGES_VERSION_SIZE, "the version sizes must match");
+    static_assert(PAGE_VERSION_SIZE == CHANGES_VERSION_SIZE, "the version sizes must match");
     lock_acquire(&g->lock);
     (void)registry_tick_locked(g);
     peer_index_version(g->index, version);

@@ -19,7 +19,6 @@
 #include "p2pdi/common/base/minmax.h"
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -12,7 +12,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +29,7 @@ static const char *const programs[] = {"p2pdi", "test_", "tool_", "python"};
 static bool stalls_calls, stalls_forks;
 static long longest_ms, percent;
 
-static _Thread_local struct {
+static thread_local struct {
     bool is_seeded;
     unsigned seed;
     int64_t free_until_us;

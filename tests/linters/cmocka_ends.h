@@ -1,7 +1,7 @@
 /* Tells clang-tidy that a test ends where it fails or is skipped. cmocka 1.1.5 does not say so. */
 #include "../support/test.h"
 
-_Noreturn void test_ends(void);
+[[noreturn]] void test_ends(void);
 
 #undef fail
 #undef skip

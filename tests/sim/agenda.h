@@ -5,7 +5,6 @@
 #ifndef P2PDI_TESTS_SIM_AGENDA_H
 #define P2PDI_TESTS_SIM_AGENDA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

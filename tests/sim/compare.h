@@ -25,7 +25,7 @@
         compare_main();                                                                            \
     }
 void compare_rounds(unsigned rounds, void (*scene)(void), const char *file);
-_Noreturn void compare_main(void);
+[[noreturn]] void compare_main(void);
 
 /* Delays the nth next packet from or to PEER until TCP would have repeated it. 0: none. */
 void compare_lose_packet(int nth);

@@ -26,8 +26,8 @@
 
 static bool is_frozen;
 
-__typeof__(task_yield) real_yield __asm__("__real_task_yield");
-__typeof__(task_yield) yield_unless_frozen __asm__("__wrap_task_yield");
+typeof(task_yield) real_yield __asm__("__real_task_yield");
+typeof(task_yield) yield_unless_frozen __asm__("__wrap_task_yield");
 
 void yield_unless_frozen(void)
 {

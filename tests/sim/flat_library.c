@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-__typeof__(hidden_dir_replace_with_backup) __wrap_hidden_dir_replace_with_backup;
+typeof(hidden_dir_replace_with_backup) __wrap_hidden_dir_replace_with_backup;
 
 /* Does not keep the old file. */
 enum di_err __wrap_hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,

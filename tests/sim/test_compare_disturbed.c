@@ -90,8 +90,8 @@ static struct {
     size_t left; /* bytes of the response that the sender has yet to send */
 } stall;
 
-__typeof__(sock_post) real_post __asm__("__real_sock_post");
-__typeof__(sock_post) post_with_stall __asm__("__wrap_sock_post");
+typeof(sock_post) real_post __asm__("__real_sock_post");
+typeof(sock_post) post_with_stall __asm__("__wrap_sock_post");
 
 /* Returns the size of the response with a body that begins with these bytes, or else 0. */
 static size_t response_size(const char *bytes, size_t len)

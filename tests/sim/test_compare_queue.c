@@ -30,8 +30,8 @@ static struct {
 
 static int64_t stored_bytes;
 
-__typeof__(library_part_append) real_append __asm__("__real_library_part_append");
-__typeof__(library_part_append) count_bytes __asm__("__wrap_library_part_append");
+typeof(library_part_append) real_append __asm__("__real_library_part_append");
+typeof(library_part_append) count_bytes __asm__("__wrap_library_part_append");
 
 enum di_err count_bytes(struct library_part *part, const void *bytes, size_t len)
 {

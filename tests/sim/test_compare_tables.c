@@ -22,8 +22,8 @@ static struct peer *peer;
 static struct buf peer_events; /* as JSON */
 static bool is_narrow;         /* the output is a terminal of 80 columns, or else a pipe */
 
-__typeof__(output_columns) count_columns __asm__("__wrap_output_columns");
-__typeof__(output_truncate) append_whole __asm__("__wrap_output_truncate");
+typeof(output_columns) count_columns __asm__("__wrap_output_columns");
+typeof(output_truncate) append_whole __asm__("__wrap_output_truncate");
 
 size_t count_columns(void)
 {

@@ -24,8 +24,8 @@ static int lost;
  * server sees another last digit, and that digit does not go into the key.
  */
 static SSL_psk_find_session_cb_func find_session;
-__typeof__(key_derive) real_derive __asm__("__real_key_derive");
-__typeof__(key_derive) derive_without_digit __asm__("__wrap_key_derive");
+typeof(key_derive) real_derive __asm__("__real_key_derive");
+typeof(key_derive) derive_without_digit __asm__("__wrap_key_derive");
 void real_set_finder(SSL_CTX *ctx, SSL_psk_find_session_cb_func find) __asm__(
     "__real_SSL_CTX_set_psk_find_session_callback");
 void set_finder(SSL_CTX *ctx, SSL_psk_find_session_cb_func find) __asm__(
@@ -110,7 +110,7 @@ static int64_t connect_after_pause(int pause_s)
     return 0;
 }
 
-static __typeof__(w.tap) record;
+static typeof(w.tap) record;
 static int64_t tunnel_bytes;
 
 static void count_tunnel_bytes(const struct sock *from, int kind, const void *bytes, size_t len)

@@ -33,10 +33,10 @@ struct play {
 static const char *steps; /* of the current play */
 static char *step;        /* the current one, in memory that the scene's process shares */
 
-__typeof__(fopen) __real_fopen;
-__typeof__(input_sleep) __wrap_input_sleep;
-__typeof__(sshsig_verify) __wrap_sshsig_verify;
-__typeof__(trust_save_to_library) __wrap_trust_save_to_library;
+typeof(fopen) __real_fopen;
+typeof(input_sleep) __wrap_input_sleep;
+typeof(sshsig_verify) __wrap_sshsig_verify;
+typeof(trust_save_to_library) __wrap_trust_save_to_library;
 
 /* The world has no signals. */
 enum input_event __wrap_input_sleep(int64_t us)

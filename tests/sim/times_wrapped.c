@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WRAPS(name) __typeof__(name) __wrap_##name
+#define WRAPS(name) typeof(name) __wrap_##name
 WRAPS(lookup_new);
 WRAPS(net_multicast_open);
 WRAPS(net_multicast_join);

@@ -11,7 +11,6 @@
 #ifndef P2PDI_TESTS_SIM_WORLD_H
 #define P2PDI_TESTS_SIM_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

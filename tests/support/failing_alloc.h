@@ -14,8 +14,6 @@
 #ifndef P2PDI_TESTS_SUPPORT_FAILING_ALLOC_H
 #define P2PDI_TESTS_SUPPORT_FAILING_ALLOC_H
 
-#include <stdbool.h>
-
 void failing_alloc_at(int n);
 /* The same, of the calling thread alone: what others allocate meanwhile is not counted. */
 void failing_alloc_mine_at(int n);

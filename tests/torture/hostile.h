@@ -5,7 +5,6 @@
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/common/wire/message.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

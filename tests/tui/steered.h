@@ -7,7 +7,6 @@
 #define TESTS_TUI_STEERED_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define STEERED_SCREENS 4
@@ -16,8 +15,8 @@
 
 /* Declares the two sides of a function that the linker replaces. */
 #define WRAP(name)                                                                                 \
-    __typeof__(name) real_##name __asm__("__real_" #name);                                         \
-    __typeof__(name) steered_##name __asm__("__wrap_" #name)
+    typeof(name) real_##name __asm__("__real_" #name);                                             \
+    typeof(name) steered_##name __asm__("__wrap_" #name)
 
 /* The test and all its programs share this. */
 struct steering {

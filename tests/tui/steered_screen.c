@@ -11,7 +11,7 @@ static int64_t drawing_clock_us(void)
     return host_clock_us(HOST_CLOCK_AWAKE) * (CLOCK_US_PER_S / SLICE_US);
 }
 
-__typeof__(tui_run) draw_without_rest;
+typeof(tui_run) draw_without_rest;
 #define clock_mono_us drawing_clock_us
 #define tui_run draw_without_rest
 #define app_draw draw_and_note

@@ -10,7 +10,7 @@ static const struct doubt {
     size_t unshown_rfcs; /* the peer knows them, but the screen has no rows for them yet */
 } * doubt;
 
-__typeof__(model_fill) __real_model_fill, __wrap_model_fill;
+typeof(model_fill) __real_model_fill, __wrap_model_fill;
 
 /* Makes the scene one in which all is known, except for the doubt. */
 void __wrap_model_fill(struct snap_builder *b, enum model_scene scene, int64_t now_us)

@@ -5,7 +5,6 @@
 
 #include "model.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 #include <termios.h>

@@ -5,7 +5,6 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/rfc/metadata/rfc_index_txt.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

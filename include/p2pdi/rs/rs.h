@@ -10,7 +10,6 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/stats/counters.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct server_conn;

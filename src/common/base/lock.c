@@ -19,7 +19,7 @@ static void abort_on_error(int rc)
 }
 
 /* Identifies a thread: this variable has a different address in each thread. */
-static _Thread_local char self_mark;
+static thread_local char self_mark;
 
 static uintptr_t current_thread_id(void)
 {

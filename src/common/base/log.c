@@ -82,7 +82,7 @@ void log_write(enum log_level level, const char *fmt, ...)
         write_stderr(level, line);
 }
 
-static _Thread_local bool is_recovery;
+static thread_local bool is_recovery;
 
 void log_recovery(const char *fmt, ...)
 {

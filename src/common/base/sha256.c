@@ -11,8 +11,8 @@
 #include <openssl/sha.h>
 #include <string.h>
 
-_Static_assert(sizeof(SHA256_CTX) <= sizeof(struct sha256_stream),
-               "the buffer is too small for SHA256_CTX");
+static_assert(sizeof(SHA256_CTX) <= sizeof(struct sha256_stream),
+              "the buffer is too small for SHA256_CTX");
 
 void sha256_start(struct sha256_stream *s)
 {

@@ -112,7 +112,7 @@ bool user_text_equals(struct slice word, const char *text)
 static const char latin[] = "aaaaaaaceeeeiiiidnooooo ouuuuytsaaaaaaaceeeeiiiidnooooo ouuuuyty"
                             "aaaaaaccccccccddddeeeeeeeeeegggggggghhhhiiiiiiiiiiiijjkkklllllll"
                             "lllnnnnnnnnnoooooooorrrrrrssssssssttttttuuuuuuuuuuuuwwyyyzzzzzzs";
-_Static_assert(sizeof latin == 0x180 - 0xC0 + 1, "the table must have one letter per character");
+static_assert(sizeof latin == 0x180 - 0xC0 + 1, "the table must have one letter per character");
 
 char user_text_latin_to_ascii(uint32_t cp)
 {

@@ -1,18 +1,12 @@
 /* The common layout and static files of served pages. Pure. */
 #include "p2pdi/common/html/site.h"
 
-#include "p2pdi/common/system/host.h"
-
 #include <ctype.h>
 #include <stdio.h>
 
-/* Embeds style.css in the binary, as the NUL-terminated string site_style. */
-__asm__(".pushsection " HOST_RODATA_SECTION "\n"
-        ".globl site_style\n"
-        "site_style: .incbin \"src/common/html/style.css\"\n"
-        ".byte 0\n"
-        ".popsection");
-extern const char site_style[] __asm__("site_style");
+static const unsigned char style_sheet[] = {
+#embed "style.css" suffix(, 0)
+};
 
 static const char icon[] =
     "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 16 16\">"
@@ -25,7 +19,7 @@ bool site_find_static_file(struct slice path, struct slice *text, const char **t
 
     if (!is_style && !slice_equal(path, SLICE("/icon.svg")))
         return false;
-    *text = slice_of(is_style ? site_style : icon);
+    *text = slice_of(is_style ? (const char *)style_sheet : icon);
     *type = is_style ? "text/css; charset=utf-8" : "image/svg+xml";
     return true;
 }

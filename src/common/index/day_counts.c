@@ -7,7 +7,7 @@
 #define DAY_S ((uint32_t)(PEER_WINDOW_S / STAMPS_DAYS))
 #define EARLIER_DAYS (STAMPS_DAYS - 1) /* length of s->earlier_days */
 
-_Static_assert(STAMPS_DAYS < PEER_STAMPS_MAX, "STAMPS_DAYS must be less than PEER_STAMPS_MAX");
+static_assert(STAMPS_DAYS < PEER_STAMPS_MAX, "STAMPS_DAYS must be less than PEER_STAMPS_MAX");
 
 void day_counts_fini(struct day_counts *s)
 {

@@ -3,10 +3,10 @@
 
 #include "p2pdi/common/base/clock.h"
 
-_Static_assert((EXPIRY_SLOTS & (EXPIRY_SLOTS - 1)) == 0,
-               "the number of slots must be a power of two");
-_Static_assert(EXPIRY_SLOTS > EXPIRY_TTL_MAX_S,
-               "the timer wheel must have a separate slot for each second");
+static_assert((EXPIRY_SLOTS & (EXPIRY_SLOTS - 1)) == 0,
+              "the number of slots must be a power of two");
+static_assert(EXPIRY_SLOTS > EXPIRY_TTL_MAX_S,
+              "the timer wheel must have a separate slot for each second");
 
 static struct expiry_node **slot_for_time(struct expiry_wheel *x, int64_t at_s)
 {

@@ -4,7 +4,6 @@
 #include "p2pdi/common/base/hash.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <utlist.h>
 
-_Static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
+static_assert(RFC_TTL_S <= EXPIRY_TTL_MAX_S, "the timer wheel is too small");
 
 /*
  * Withdrawn entries are retained for deltas until they outnumber the live entries by this much.

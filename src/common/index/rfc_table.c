@@ -10,7 +10,7 @@
 /* The hash key of an edition consists of its number, size and SHA-256. */
 #define KEY_START offsetof(struct rfc_edition, rfc)
 #define KEY_END (offsetof(struct rfc_edition, sha256) + sizeof(struct sha256))
-_Static_assert(KEY_END - KEY_START == 44, "a key with padding cannot be hashed");
+static_assert(KEY_END - KEY_START == 44, "a key with padding cannot be hashed");
 
 void rfc_table_init(struct rfc_table *t)
 {

@@ -285,7 +285,7 @@ void net_keys_format_prometheus(struct buf *out, const char *role)
 
 const char *net_keys_error_hint(enum di_err err)
 {
-    static _Thread_local char hint[96];
+    static thread_local char hint[96];
     char name[KEY_NAME_SIZE];
 
     if (err == DI_KEY_NEEDED)

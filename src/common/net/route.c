@@ -28,8 +28,8 @@
  */
 #define DIRECT_PAUSE_US (40 * CLOCK_US_PER_S)
 
-_Static_assert(ROUTE_SERVERS_MAX <= RACE_EXTRA_FDS_MAX,
-               "a connection race must be able to poll every server");
+static_assert(ROUTE_SERVERS_MAX <= RACE_EXTRA_FDS_MAX,
+              "a connection race must be able to poll every server");
 
 /* ---- backoff after a server runs out of tunnels ---------------------------------------------- */
 

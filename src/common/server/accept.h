@@ -6,7 +6,6 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/system/sockets.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define SERVER_WHY_SIZE 160

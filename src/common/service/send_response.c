@@ -84,8 +84,8 @@ void service_trace_exchange(struct service_tracer *t, struct service_exchange x)
 /* Appends the Date field. Each thread formats the date only once a second. */
 static void append_date(struct buf *head)
 {
-    static _Thread_local char date[TEXT_HTTP_DATE_SIZE];
-    static _Thread_local int64_t date_s;
+    static thread_local char date[TEXT_HTTP_DATE_SIZE];
+    static thread_local int64_t date_s;
     const int64_t now_s = clock_wall_s();
     if (now_s != date_s || date[0] == '\0') {
         text_format_http_date(now_s, date);

@@ -56,7 +56,7 @@ enum di_err disk_sync(int fd, int (*sync_fn)(int fd), bool *is_unsure)
 #define BLOCK_BYTES 512 /* the unit of st_blocks */
 
 /* The state of disk_usage_bytes, since nftw passes no argument to its callback. */
-static _Thread_local struct {
+static thread_local struct {
     const char *prefix;
     uint64_t bytes;
 } usage_walk;

@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/array.h"
 
-#include <stdalign.h>
 #include <stdlib.h>
 #include <string.h>
 

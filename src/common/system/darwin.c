@@ -120,7 +120,7 @@ const char *host_program_name(void)
 
 const char *host_program_path(void)
 {
-    static _Thread_local char path[PATH_MAX];
+    static thread_local char path[PATH_MAX];
     uint32_t size = sizeof(path);
 
     return _NSGetExecutablePath(path, &size) == 0 ? path : host_program_name();

@@ -63,8 +63,8 @@ static bool is_listed_as_9p(FILE *mounts, dev_t device)
 /* Is the file on a 9p mount? Each thread caches its last result, since a peer checks every file. */
 static bool is_on_9p(int fd)
 {
-    static _Thread_local dev_t last_device;
-    static _Thread_local bool last_result;
+    static thread_local dev_t last_device;
+    static thread_local bool last_result;
     struct stat st;
 
     if (fstat(fd, &st) != 0)

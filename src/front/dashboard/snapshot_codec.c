@@ -126,7 +126,7 @@ static void encode_rfc_format(char *raw, const struct snap_rfc *row)
 {
     uintptr_t number = LIBRARY_TXT;
 
-    _Static_assert(sizeof(number) == sizeof(row->format), "the number fills the pointer's place");
+    static_assert(sizeof(number) == sizeof(row->format), "the number fills the pointer's place");
     for (enum library_format f = LIBRARY_TXT; row->format != NULL && f < LIBRARY_FORMATS; f++)
         if (strcmp(row->format, library_format_suffix(f)) == 0)
             number = f;

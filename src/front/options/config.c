@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/user_text.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static bool starts_with_any(struct slice s, const char *set)

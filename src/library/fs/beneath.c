@@ -320,7 +320,7 @@ enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id)
 /* Can we read the file? For our own files, checking the mode saves a system call. */
 static bool can_read(int dir_fd, const char *path, const struct stat *st)
 {
-    static _Thread_local uid_t user = (uid_t)-1;
+    static thread_local uid_t user = (uid_t)-1;
     if (user == (uid_t)-1)
         user = geteuid();
     if (st->st_uid == user && (st->st_mode & S_IRUSR) != 0)

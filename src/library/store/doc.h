@@ -41,8 +41,8 @@ static inline uint32_t doc_key(uint32_t rfc, enum library_format f)
 {
     return rfc << 2 | (uint32_t)f;
 }
-_Static_assert(LIBRARY_FORMATS <= 4 && RFC_NUMBER_MAX < UINT32_MAX >> 2,
-               "doc_key is too small for the RFC number and format");
+static_assert(LIBRARY_FORMATS <= 4 && RFC_NUMBER_MAX < UINT32_MAX >> 2,
+              "doc_key is too small for the RFC number and format");
 
 static inline struct doc *doc_from_public(const struct library_doc *shown)
 {

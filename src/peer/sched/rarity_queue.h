@@ -9,7 +9,6 @@
 #ifndef P2PDI_SCHED_RARITY_QUEUE_H
 #define P2PDI_SCHED_RARITY_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define RARITY_QUEUE_BUCKETS 32

@@ -9,7 +9,6 @@
 #ifndef P2PDI_SERVE_COMPRESS_CHOICE_H
 #define P2PDI_SERVE_COMPRESS_CHOICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Measures whether compressed or plain sending is faster for one client. Zero-initialise it. */

@@ -15,8 +15,8 @@
 
 #define LEVEL_GZIP 6 /* on zlib's scale from 1 to 9 */
 
-_Static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WIRE_GZIP,
-               "one is cast to the other");
+static_assert((int)CODING_ZSTD == (int)WIRE_ZSTD && (int)CODING_GZIP == (int)WIRE_GZIP,
+              "one is cast to the other");
 
 /*
  * Must the response be compressed regardless of network speed, if the client accepts compression?

@@ -7,7 +7,6 @@
 
 #include "p2pdi/ui/widget/terminal.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum pane {

@@ -32,7 +32,7 @@ static const struct {
     {"theme", &view_log, SETTING_THEME},
     {"mouse", &view_log, SETTING_MOUSE},
 };
-_Static_assert(sizeof(settings) / sizeof(settings[0]) == SETTING_COUNT, "app.h has their number");
+static_assert(sizeof(settings) / sizeof(settings[0]) == SETTING_COUNT, "app.h has their number");
 
 static const char *column_name(const struct table_type *type, size_t column)
 {

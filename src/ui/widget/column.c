@@ -100,7 +100,7 @@ void format_host_label(const struct shared_text *name, const struct addr *a, int
 {
     char host[ADDR_HOST_SIZE];
 
-    _Static_assert(CELL_SIZE >= SNAP_HOST_SIZE, "a cell has room for the longest form");
+    static_assert(CELL_SIZE >= SNAP_HOST_SIZE, "a cell has room for the longest form");
     snap_format_host(name, a, out);
     if (text_width_cells(out) <= w)
         return;

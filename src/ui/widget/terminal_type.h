@@ -3,7 +3,6 @@
 #define P2PDI_WIDGET_TERMINAL_TYPE_H
 
 #include <locale.h>
-#include <stdbool.h>
 
 /*
  * Loads the terminfo entry that TERM names, or else xterm's, and returns its name, or NULL if there

@@ -22,9 +22,9 @@ static _Atomic(char *) page;
 static size_t page_bytes;
 static _Atomic(bool) stands_still, may_go_on;
 static _Atomic(unsigned) finished, trims, low_trims;
-static _Thread_local bool is_background;
+static thread_local bool is_background;
 
-__typeof__(system_trim_heap) __real_system_trim_heap, __wrap_system_trim_heap;
+typeof(system_trim_heap) __real_system_trim_heap, __wrap_system_trim_heap;
 
 void __wrap_system_trim_heap(void)
 {

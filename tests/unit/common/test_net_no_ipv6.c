@@ -12,8 +12,8 @@
 
 static int ipv6_errno;
 
-__typeof__(system_socket) real_socket __asm__("__real_system_socket");
-__typeof__(system_socket) socket_without_ipv6 __asm__("__wrap_system_socket");
+typeof(system_socket) real_socket __asm__("__real_system_socket");
+typeof(system_socket) socket_without_ipv6 __asm__("__wrap_system_socket");
 
 int socket_without_ipv6(int family, int type)
 {

@@ -5,7 +5,7 @@
 #include "p2pdi/front/batch/batch_run.h"
 
 static struct events events;
-static _Thread_local int printed;
+static thread_local int printed;
 
 enum di_err overtaken_pquery(struct peer *p, int64_t timeout_us) __asm__("__wrap_peer_pquery");
 bool is_registered(struct peer *p) __asm__("__wrap_peer_is_registered");

@@ -16,7 +16,7 @@ static unsigned parse_count;
 
 /* ld: -Wl,--wrap=companion_parse_edition */
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
-__typeof__(companion_parse_edition) __real_companion_parse_edition, __wrap_companion_parse_edition;
+typeof(companion_parse_edition) __real_companion_parse_edition, __wrap_companion_parse_edition;
 const char *__wrap_companion_parse_edition(enum companion c, struct slice bytes, int64_t now_s,
                                            struct companion_edition *out)
 {

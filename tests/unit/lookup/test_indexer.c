@@ -71,7 +71,7 @@ TEST(an_absent_state_directory_is_reported)
 static atomic_uint findings_rounds;
 static sem_t findings_may_end;
 
-__typeof__(fulltext_store_findings) __wrap_fulltext_store_findings;
+typeof(fulltext_store_findings) __wrap_fulltext_store_findings;
 
 /* The first round lasts until the test ends it. */
 enum di_err __wrap_fulltext_store_findings(struct fulltext *f,

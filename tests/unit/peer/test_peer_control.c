@@ -131,7 +131,7 @@ TEST_WITH(a_running_transfer_follows_a_new_limit, world_setup, world_teardown)
 
 static _Atomic(bool) is_patient;
 
-__typeof__(sched_conn_is_too_slow) __real_sched_conn_is_too_slow, __wrap_sched_conn_is_too_slow;
+typeof(sched_conn_is_too_slow) __real_sched_conn_is_too_slow, __wrap_sched_conn_is_too_slow;
 
 /* A holder that takes two seconds loses its turn to the next one, which changes the order. */
 bool __wrap_sched_conn_is_too_slow(struct sched *s, uint32_t link, int64_t now_us,

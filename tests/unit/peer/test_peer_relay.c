@@ -24,7 +24,7 @@
 #define TEXT_SIZE 300
 
 static struct client_env sink;
-static _Thread_local int64_t skipped_us;
+static thread_local int64_t skipped_us;
 static _Atomic(bool) is_body_dropped;
 static _Atomic(unsigned) bodies_missed;
 static _Atomic(bool) stalls_after_caching, has_cached;
@@ -51,8 +51,7 @@ enum di_err __wrap_relay_download_body(void *relay, const struct relayed_body *b
     return __real_relay_download_body(relay, &other, out);
 }
 
-__typeof__(compressed_begin_relayed) __real_compressed_begin_relayed,
-    __wrap_compressed_begin_relayed;
+typeof(compressed_begin_relayed) __real_compressed_begin_relayed, __wrap_compressed_begin_relayed;
 struct compressed *__wrap_compressed_begin_relayed(struct compressed_cache *c,
                                                    const struct sha256 *name, size_t len,
                                                    struct slice first)

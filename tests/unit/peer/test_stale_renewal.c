@@ -25,7 +25,7 @@ static void unlist_and_query(uint64_t cookie)
     (void)!peer_pquery(node.peer, WORLD_WAIT_US);
 }
 
-__typeof__(rs_call) __real_rs_call, __wrap_rs_call;
+typeof(rs_call) __real_rs_call, __wrap_rs_call;
 
 enum di_err __wrap_rs_call(struct rs_client *rs, size_t server, struct wire_request *request,
                            const struct call_limits *limits, struct reply *out)

@@ -182,7 +182,7 @@ static bool check_original_is_sound(const struct edition_candidate *all, size_t 
     return true;
 }
 
-#define WRAPS(name) __typeof__(name) __wrap_##name
+#define WRAPS(name) typeof(name) __wrap_##name
 WRAPS(texts_read_own);
 WRAPS(texts_fetch);
 

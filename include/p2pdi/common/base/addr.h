@@ -7,7 +7,6 @@
 
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*
@@ -21,7 +20,7 @@ struct addr {
     uint16_t port;  /* host order */
 };
 /* No padding: an address may be hashed and compared as bytes. */
-_Static_assert(sizeof(struct addr) == 18, "struct addr has padding");
+static_assert(sizeof(struct addr) == 18, "struct addr has padding");
 
 #define ADDR_HOST_SIZE 46 /* longest numeric host and NUL */
 #define ADDR_TEXT_SIZE 56 /* "[host]:65535" and NUL */

@@ -8,7 +8,6 @@
 #ifndef P2PDI_BASE_ARRAY_H
 #define P2PDI_BASE_ARRAY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

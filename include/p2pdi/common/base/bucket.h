@@ -7,7 +7,6 @@
 
 #include "p2pdi/common/base/clock.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BUCKET_RATE_MAX (UINT64_C(1) << 40)

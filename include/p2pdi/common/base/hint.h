@@ -2,8 +2,6 @@
 #ifndef P2PDI_BASE_HINT_H
 #define P2PDI_BASE_HINT_H
 
-#include <stdbool.h>
-
 /*
  * Prefix for a hint that must not get the usual reminder to repeat the command-line options,
  * because it includes its own options, or because its command is for another machine or user. The

@@ -6,7 +6,6 @@
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Pass NULL as the key inside an array, and for the outermost value. */

@@ -4,8 +4,6 @@
 
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
-
 enum log_level { LOG_ERROR, LOG_WARN, LOG_INFO, LOG_DEBUG };
 
 /* Lines above this level are dropped. The default is LOG_WARN. */

@@ -2,8 +2,6 @@
 #ifndef P2PDI_BASE_POWER_SOURCE_H
 #define P2PDI_BASE_POWER_SOURCE_H
 
-#include <stdbool.h>
-
 #define POWER_SUPPLIES "/sys/class/power_supply"
 
 /* Is a system battery discharging? `supplies` is the directory POWER_SUPPLIES, or a copy of it. */

@@ -2,7 +2,6 @@
 #ifndef P2PDI_BASE_PROGRAM_H
 #define P2PDI_BASE_PROGRAM_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Spawn options. If all are zero, the program inherits our standard streams and terminal. */

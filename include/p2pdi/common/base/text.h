@@ -6,7 +6,6 @@
 
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #include "p2pdi/common/base/err.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct thread {

@@ -7,7 +7,6 @@
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/service/service.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

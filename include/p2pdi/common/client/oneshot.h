@@ -11,7 +11,6 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/wire/rows.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct oneshot;

@@ -11,8 +11,6 @@
 #include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/client/sliding_deadline.h"
 
-#include <stdbool.h>
-
 struct net_limit;
 struct net_stream;
 struct net_waker;

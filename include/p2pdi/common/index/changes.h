@@ -12,7 +12,6 @@
 
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CHANGES_VERSION_SIZE 40

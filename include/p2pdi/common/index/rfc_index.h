@@ -16,7 +16,6 @@
 #include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/index/changes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

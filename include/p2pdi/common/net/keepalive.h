@@ -2,7 +2,6 @@
 #ifndef P2PDI_NET_KEEPALIVE_H
 #define P2PDI_NET_KEEPALIVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

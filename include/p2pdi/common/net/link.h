@@ -7,7 +7,6 @@
 
 #include "p2pdi/common/base/key.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>

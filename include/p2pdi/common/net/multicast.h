@@ -8,7 +8,6 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

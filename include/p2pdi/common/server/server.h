@@ -33,7 +33,6 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/common/stats/counters.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

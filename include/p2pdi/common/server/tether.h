@@ -6,7 +6,6 @@
 #ifndef P2PDI_SERVER_TETHER_H
 #define P2PDI_SERVER_TETHER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct server_conn;

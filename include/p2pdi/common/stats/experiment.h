@@ -9,7 +9,6 @@
 #include "p2pdi/common/base/err.h"
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

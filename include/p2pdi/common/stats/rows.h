@@ -13,7 +13,6 @@
 #include "p2pdi/common/base/text.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

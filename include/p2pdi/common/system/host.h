@@ -8,7 +8,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 #include <unistd.h>
@@ -18,8 +17,7 @@
 #define HOST_CLOCK_BOOT CLOCK_MONOTONIC   /* keeps running while the machine sleeps */
 #define HOST_O_SEARCH O_SEARCH            /* opens a directory that we may not be allowed to list */
 #define HOST_SO_SHARE_PORT SO_REUSEPORT   /* lets several datagram sockets share a port */
-#define HOST_RODATA_SECTION "__TEXT,__const" /* the assembler's section for read-only data */
-#define HOST_FLOCK_IS_FCNTL true             /* flock and fcntl locks conflict with each other */
+#define HOST_FLOCK_IS_FCNTL true          /* flock and fcntl locks conflict with each other */
 #define HOST_OPENER "open"
 #define HOST_INSTALLER "brew install"
 #define HOST_PORT_LISTER "lsof -nP -iTCP -sTCP:LISTEN"
@@ -35,7 +33,6 @@ extern char **environ;
 #define HOST_CLOCK_BOOT CLOCK_BOOTTIME
 #define HOST_O_SEARCH (O_PATH | O_DIRECTORY)
 #define HOST_SO_SHARE_PORT SO_REUSEADDR
-#define HOST_RODATA_SECTION ".rodata"
 #define HOST_FLOCK_IS_FCNTL false
 #define HOST_OPENER "xdg-open"
 #define HOST_INSTALLER "sudo apt install"

@@ -8,7 +8,6 @@
 
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WIRE_DISCOVERY_PORT 65423 /* UDP; the server may listen on another TCP port */

@@ -10,7 +10,6 @@
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #include "p2pdi/common/base/buf.h"
 #include "p2pdi/common/base/text_file.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define INPUT_MAX ((size_t)16 << 20)

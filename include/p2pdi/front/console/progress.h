@@ -10,7 +10,6 @@
 #include "p2pdi/common/base/thread.h"
 #include "p2pdi/peer/peer.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

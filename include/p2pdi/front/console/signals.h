@@ -8,8 +8,6 @@
 
 #include "p2pdi/front/console/problem.h"
 
-#include <stdbool.h>
-
 /*
  * Starts the signal thread. Call it before any other thread starts. It ignores SIGPIPE, leaves
  * SIGHUP ignored under nohup, and ignores SIGTTOU if the process is in the background.

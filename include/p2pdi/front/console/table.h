@@ -13,7 +13,6 @@
 #include "p2pdi/peer/peer.h"
 #include "p2pdi/rfc/cite/pattern.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* ---- peers ----------------------------------------------------------------------------------- */

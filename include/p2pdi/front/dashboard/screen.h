@@ -13,8 +13,6 @@
 #include "p2pdi/rs/rs.h"
 #include "p2pdi/ui/tui/tui.h"
 
-#include <stdbool.h>
-
 /* Set for a `p2pdi top` that is started from a dashboard, so that it labels the q key "back". */
 #define SCREEN_NESTED_ENV "P2PDI_IN_DASHBOARD"
 

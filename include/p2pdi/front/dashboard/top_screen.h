@@ -12,8 +12,6 @@
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/tui/tui.h"
 
-#include <stdbool.h>
-
 struct top_screen {
     struct wake_fd wake;
     /* Receives the lines that are printed while the dashboard is shown; may be NULL. */

@@ -18,7 +18,6 @@
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/tui/tui.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define VIEWERS_SOCKET NET_LOCAL_TOP

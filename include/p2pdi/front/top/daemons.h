@@ -10,7 +10,6 @@
 #include "p2pdi/common/base/addr.h"
 #include "p2pdi/common/base/version.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct daemon {

@@ -7,8 +7,6 @@
 
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
-
 #define HIDDEN_DIR ".p2pdi"
 #define HIDDEN_REPLACED HIDDEN_DIR "/replaced"
 #define HIDDEN_INCOMING HIDDEN_DIR "/incoming" /* files not yet verified by an update */

@@ -4,7 +4,6 @@
 
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct source_entry {

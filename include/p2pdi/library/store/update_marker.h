@@ -2,8 +2,6 @@
 #ifndef P2PDI_STORE_UPDATE_MARKER_H
 #define P2PDI_STORE_UPDATE_MARKER_H
 
-#include <stdbool.h>
-
 /*
  * Marks the library as being updated until incoming_fd is closed. The caller holds the flock on
  * that directory, HIDDEN_INCOMING.

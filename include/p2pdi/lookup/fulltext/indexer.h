@@ -8,7 +8,6 @@
 
 #include "p2pdi/common/base/err.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct indexer;

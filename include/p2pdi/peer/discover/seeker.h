@@ -7,8 +7,6 @@
 
 #include "p2pdi/peer/discover/query.h"
 
-#include <stdbool.h>
-
 struct seeker;
 
 /* *queries must outlive the seeker. */

@@ -9,7 +9,6 @@
 #include "p2pdi/peer/sched/sched.h"
 #include "p2pdi/rfc/metadata/verdict.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

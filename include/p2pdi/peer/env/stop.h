@@ -6,7 +6,6 @@
 #include "p2pdi/common/base/thread.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct net_waker;

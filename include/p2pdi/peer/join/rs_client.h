@@ -9,8 +9,6 @@
 #include "p2pdi/common/client/client.h"
 #include "p2pdi/peer/env/env.h"
 
-#include <stdbool.h>
-
 /* The hint for a server that responds in another protocol, or closes without responding. */
 #define RS_BAD_RESPONSE_HINT                                                                       \
     "check --rs, and make sure that any forwarded port or proxy points to a running server; if "   \

@@ -8,8 +8,6 @@
 
 #include "p2pdi/rfc/metadata/card.h"
 
-#include <stdbool.h>
-
 #define TITLE_HEAD_BYTES 4096 /* the title lies within this many bytes of a document's start */
 
 /*

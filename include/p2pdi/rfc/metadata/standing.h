@@ -4,8 +4,6 @@
 #ifndef P2PDI_RFC_STANDING_H
 #define P2PDI_RFC_STANDING_H
 
-#include <stdbool.h>
-
 /*
  * Output includes one of these warnings, once, if an RFC's standing is unknown because
  * rfc-index.txt is missing.

@@ -14,7 +14,6 @@
 #include "p2pdi/common/base/rfc_attrs.h"
 #include "p2pdi/common/base/text.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,8 +11,6 @@
 #include "p2pdi/ui/widget/keys.h"
 #include "p2pdi/ui/widget/prompt.h"
 
-#include <stdbool.h>
-
 #define READER_HISTORY_MAX 64
 #define READER_CITATION_SIZE 512
 

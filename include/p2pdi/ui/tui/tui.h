@@ -15,7 +15,6 @@
 #include "p2pdi/rfc/cite/rfc_set.h"
 #include "p2pdi/rfc/notes/annotations.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

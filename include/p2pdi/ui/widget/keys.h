@@ -6,7 +6,6 @@
 #ifndef P2PDI_WIDGET_KEYS_H
 #define P2PDI_WIDGET_KEYS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The views in which a key works. */

@@ -4,7 +4,6 @@
 #ifndef P2PDI_WIDGET_MARKS_H
 #define P2PDI_WIDGET_MARKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

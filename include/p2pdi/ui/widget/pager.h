@@ -4,8 +4,6 @@
 
 #include "p2pdi/rfc/text/text.h"
 
-#include <stdbool.h>
-
 /*
  * Runs $PAGER (or less) until it exits or should_stop returns true. Pagers known to accept "+LINE"
  * start at `line`. Call terminal_release first. Returns DI_IO if no pager could be run.

@@ -5,7 +5,6 @@
 #ifndef P2PDI_WIDGET_PROMPT_H
 #define P2PDI_WIDGET_PROMPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

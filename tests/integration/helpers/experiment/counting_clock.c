@@ -55,7 +55,7 @@ __attribute__((constructor)) static void begin(void)
 /* Counts a wait that has ended with so many events, and returns that number. */
 static int count_wait(int events)
 {
-    static _Thread_local int64_t place = -1;
+    static thread_local int64_t place = -1;
 
     if (place < 0) {
         place = shared->threads++;
