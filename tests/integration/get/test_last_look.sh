@@ -70,8 +70,16 @@ download_for 2
 end_get 0
 has_all_of_ben
 
-echo 'the only server is down, so the get begins with the remembered peers'
+echo 'the only server responds late, and its list is reported although it equals the remembered one'
 expect 0 remember get 8601 --rs "$main" --listen 127.0.0.1:0 --share got --state "$work/get.state"
+freeze "${pid[main]}"
+with_factor 2 begin_get "$main" all
+has get.err 'the last known peers'
+kill -CONT "${pid[main]}"
+end_get 0
+has get.log '"event":"peers"'
+
+echo 'the only server is down, so the get begins with the remembered peers'
 kill -TERM "${pid[main]}"
 ended main 143
 begin_get "$main" all
