@@ -1,5 +1,6 @@
 #!/bin/bash
-# `make uninstall` removes only what `make install` puts there, and the tests are linked with a packager's flags.
+# `make uninstall` removes only what `make install` puts there, the tests are linked with a packager's flags, and an old
+# compiler is refused.
 checkout=$(realpath "$(dirname "$0")/../../..")
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
@@ -17,6 +18,7 @@ rm 'my papers'/{thesis.txt,docs/notes.md}
 run_make uninstall DESTDIR="$work" DOCDIR='/my papers'
 [[ ! -e 'my papers' ]] || fail 'the empty directories stay'
 
+"$checkout/contrib/check-compiler" cc || { echo 'the remaining steps need a cc that can build p2pdi' && exit 77; }
 links() { run_make -n build/release/tests/unit/common/test_buf CONF_TEST_LD=-fuse-ld=gold "$@"; }
 links
 has make.log -fuse-ld=gold
@@ -27,5 +29,5 @@ has_not make.log -fuse-ld=gold
 printf '#!/bin/sh\nexec cc -U__clang__ -U__GNUC__ -D__GNUC__=15 "$@"\n' >old-cc
 chmod +x old-cc
 ! env -i PATH="$work:$PATH" make -C tree CC=old-cc -n >make.log 2>&1 || fail 'make accepts GCC 15'
-has make.log "'old-cc' is too old" 'GCC 16'
+has make.log "'old-cc' is missing or too old" 'GCC 16'
 has_not make.log main.c
