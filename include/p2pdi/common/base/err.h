@@ -25,6 +25,7 @@
     X(TIMEOUT, "timed out")                                                                        \
     X(CLOSED, "connection closed by the remote side")                                              \
     X(REFUSED, "connection refused")                                                               \
+    X(STRANGER, "another peer has its address")                                                    \
     X(UNREACHABLE, "host unreachable")                                                             \
     X(PROTOCOL, "protocol violation")                                                              \
     X(BUSY, "too busy to respond")                                                                 \
@@ -49,6 +50,12 @@ enum di_err {
 
 /* A constant sentence fragment for err, such as "timed out". Any thread. */
 const char *di_err_text(enum di_err err);
+
+/* Does err show that the peer is not at its address, although a machine responds there? */
+static inline bool di_err_is_absence(enum di_err err)
+{
+    return err == DI_REFUSED || err == DI_STRANGER;
+}
 
 /* The hint shown to the user when a peer does not accept connections. */
 #define DI_TUNNEL_HINT "a peer behind NAT or a firewall needs --tunnel (see p2pdi doctor)"
