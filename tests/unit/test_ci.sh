@@ -30,7 +30,7 @@ expect() {
     exit 1
 }
 
-for program in contrib/deps tests/{browser/install,mcp/install,promtool,released,newest,packaging/packages,layers}; do
+for program in bin/micromamba contrib/deps tests/{browser/install,mcp/install,promtool,released,newest,packaging/packages,layers}; do
     play "$program" </dev/null
 done
 play bin/chrt <<<'shift 2; exec "$@"' # a busy machine has no idle time
@@ -61,6 +61,11 @@ END
 expect 2 "^.ci/run: there is no section 'lnit'; there are: tools lint " .ci/run asan lnit
 expect 0 'quick-lint;.*make asan;.* 3 passed, 0 failed, 0 skipped$' .ci/run asan lint
 expect 1 'FAILED unit/test_mounts never ran \(only root mounts\)' .ci/run user unrun
+
+# A missing micromamba is reported before the first section.
+mkdir bare
+ln -s "$(command -v dirname)" "$(command -v nproc)" "$(command -v mkdir)" bare
+expect 2 '^.ci/run: the section newest needs micromamba' env PATH="$tree/bare" .ci/run
 
 # A whole run forgets earlier ones, and has the verdict of the analysis that ran beside it.
 echo '0 ran unit/test_half:b' >>build/outcomes

@@ -1,6 +1,6 @@
 #!/bin/bash
-# `make uninstall` removes only what `make install` puts there, the tests are linked with a packager's flags, and an old
-# compiler is refused.
+# `make uninstall` removes only what `make install` puts there, the tests are linked with a packager's flags, an old
+# compiler is refused, and a first build works with another compiler, a slow clock or a clone made on Windows.
 checkout=$(realpath "$(dirname "$0")/../../..")
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
@@ -31,3 +31,43 @@ chmod +x old-cc
 ! env -i PATH="$work:$PATH" make -C tree CC=old-cc -n >make.log 2>&1 || fail 'make accepts GCC 15'
 has make.log "'old-cc' is missing or too old" 'GCC 16'
 has_not make.log main.c
+! env -i PATH="$work:$PATH" make -C tree CC=old-cc deps >make.log 2>&1 || fail 'make deps accepts GCC 15'
+has make.log "'old-cc' is missing or too old" 'GCC 16'
+
+# The compiler that the user names is the only one.
+mkdir only
+printf '#!/bin/sh\nexit 127\n' >only/cc
+printf '#!/bin/sh\nexec %q "$@"\n' "$(command -v cc)" >only/new-cc
+chmod +x only/*
+PATH=$work/only:$PATH run_make -n CC=new-cc build/release/src/front/cli/main.o
+has make.log 'new-cc -Iinclude'
+
+# The build as the owner of the checkout keeps the compiler and its flags, although sudo clears the environment.
+# shellcheck disable=SC2016 # for that script
+printf '#!/bin/sh\nprintf "%%s\\n" "$@" >"%s/arguments"\nexit 1\n' "$work" >only/sudo
+chmod +x only/sudo
+! env -i PATH="$work/only:$PATH" CC=new-cc make -C tree install AS_OWNER=sudo "CFLAGS=-O3 -DNAME='a b'" >make.log 2>&1 ||
+    fail 'make install ignores a failed build'
+has arguments CC=new-cc "CFLAGS=-O3 -DNAME='a b'"
+
+# With sources from the future, make asks the compiler once, and goes on. A second time ends the endless loop.
+mkdir -p future/contrib
+cp "$checkout/Makefile" future
+ln -s "$checkout"/contrib/{deps,check-compiler} future/contrib
+ln -s "$checkout"/{include,src,tests} future
+printf '#!/bin/sh\nmkdir probed\n' >future/contrib/probe
+chmod +x future/contrib/probe
+touch -d '+3 hours' future/Makefile
+run_make -C ../future -n build/release/src/front/cli/main.o
+has make.log 'cc -Iinclude'
+
+# Git for Windows changes no line end: neither in a script, nor in the inputs of the fuzzers.
+command -v git >/dev/null || { echo 'the last step needs git' && exit 77; }
+mkdir -p origin/tests/fuzz/corpus/reply
+cp "$checkout"/{.gitattributes,contrib/deps} origin
+printf 'a line\r\n' >origin/tests/fuzz/corpus/reply/crlf
+git -C origin init -q
+git -C origin add .
+git -C origin -c user.name=test -c user.email=test@example.org commit -qm Sources
+git -c core.autocrlf=true clone -q origin windows
+diff -r -x .git origin windows >diff.log || fail 'the clone differs: see diff.log'
