@@ -1,6 +1,6 @@
 /*
- * TLS 1.3 with an external pre-shared key. Only this file calls libssl (OpenSSL 1.1.1 or 3). Runs
- * on the thread that owns the connection.
+ * TLS 1.3 with an external pre-shared key. Only this file calls libssl. Runs on the thread that
+ * owns the connection.
  *
  * A client's identity is "p2pdi1.<key name>.<process's random id>". The pre-shared key is the HMAC
  * of that identity under the network's key.
