@@ -5,6 +5,8 @@
  */
 #include "curl_reply.h"
 
+#include "p2pdi/common/base/shell_word.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -151,7 +153,12 @@ static struct reply_outcome classify_curl_error(const struct curl_reply *r)
 {
     const struct failure_cause *cause = find_cause(curl_error_causes, r->curl_error);
     struct reply_outcome v = {.kind = cause->kind, .hint = cause->hint};
-    (void)snprintf(v.why, sizeof v.why, "%s", cause->why != NULL ? cause->why : r->error_message);
+    /* curl quotes a proxy address that it cannot parse, including the password. */
+    const struct shell_word message = hide_password(r->error_message);
+    (void)snprintf(v.why, sizeof v.why, "%.*s", (int)sizeof r->error_message,
+                   cause->why != NULL ? cause->why : message.text);
+    if (strcmp(message.text, r->error_message) != 0)
+        v.hint = HINT_ENCODING;
     if (v.kind == REPLY_UNREACHABLE && r->http_status != 0)
         v.kind = REPLY_RETRYABLE;
     return v;

@@ -13,6 +13,8 @@
 #define HINT_LATER "run the same command again later; it will resume where it stopped"
 #define HINT_BROWSER "open a browser to see whether your network or proxy requires a login"
 #define HINT_OFFLINE "if you are offline, run the same command again later; "
+#define HINT_ENCODING                                                                              \
+    "in the password, write %40 for @, %2F for /, %23 for #, %3F for ? and %20 for a space"
 
 /* curl's output for one request. Must be zeroed before use. */
 struct curl_reply {

@@ -114,6 +114,20 @@ done <<END
 $url
 END
 
+# A password that needs percent-encoding gets that hint, also in the address of a proxy.
+for password in s3@cret s3/cret 's3#cret' 's3?cret' 's3 cret' 33/cret '#cret'; do
+    update 1 secret --from "https://ada:$password@mirror.example"
+    has update.err '%40 for @'
+    has_not update.err cret@
+done
+https_proxy=http://ada:s3/cret@127.0.0.1:3128 update 1 secret --from https://behind.example
+has update.err '%40 for @'
+has_not update.err cret@
+update 1 secret --from https://ada:s3%2Fcret@mirror.example:1
+has_not update.err '%40 for @'
+update 0 encoded --from https://ada:s3%40%2F%23%3F%25%20cret@mirror.example
+has requests.log 'login ada:s3@/#?% cret'
+
 # A firewall that drops rsync's packets.
 nft 'add rule inet t c tcp dport 873 drop'
 update 0 e
