@@ -1,8 +1,8 @@
 #!/bin/bash
-# Types the shell loops of docs/DASHBOARD.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
+# Types the shell loops of docs/EXPERIMENT.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
 if [[ -z ${PAGE-} ]]; then
     unshare -rnpf --mount-proc true 2>/dev/null || { echo "no namespaces here"; exit 77; }
-    PAGE=$(realpath "$(dirname "$0")/../../../docs/DASHBOARD.md") exec unshare -rnpf --mount-proc --kill-child "$0"
+    PAGE=$(realpath "$(dirname "$0")/../../../docs/EXPERIMENT.md") exec unshare -rnpf --mount-proc --kill-child "$0"
 fi
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Types the commands of the README's "Three terminals" and "A team", and of the two tasks in docs/DASHBOARD.md, in their
+# Types the commands of the README's "Three terminals" and "A team", and of the two tasks in docs/EXPERIMENT.md, in their
 # order and with one home. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
 # shellcheck disable=SC2016 # backquotes of Markdown
 if [[ -z ${TOP-} ]]; then
@@ -93,9 +93,9 @@ open laptop "cd laptop; export HOME=$work/laptop XDG_STATE_HOME=; ${commands[3]}
 eventually shows laptop 'registered +TTL.*via tunnel'
 quit laptop second first rs
 
-section docs/DASHBOARD.md 'two tasks manually' 1
+section docs/EXPERIMENT.md 'two tasks by hand' 1
 open rs "${commands[0]}"
-section docs/DASHBOARD.md 'Task 1' 3
+section docs/EXPERIMENT.md 'Task 1' 3
 begin_task
 shows p0 'P2P-DI +peer [0-9]'
 id=$(awk 'NR == 1 {print $3}' screen.log)
@@ -104,7 +104,7 @@ for name in p{1..5}; do eventually has_all task1/{p0,"$name"}; done
 quit p{0..5}
 echo "task 1: $((SECONDS - began)) s"
 
-section docs/DASHBOARD.md 'Task 2' 3
+section docs/EXPERIMENT.md 'Task 2' 3
 begin_task
 press D . p{0..5}
 for name in p{0..5}; do eventually has_all task1/p0 "task2/$name"; done

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Types the commands of docs/GUIDE.md on three hosts, which are network namespaces with a shell each. A command must
 # succeed and print the lines that the guide shows, in any order. There "..." is any text.
-# The library has two generated documents, so the guide's counts, 9823 and 9825, match any number. LIBRARY=~/rfcs takes
+# The library has four generated documents, so the guide's counts, 9823 and 9825, match any number. LIBRARY=~/rfcs takes
 # a real library.
 # shellcheck disable=SC2016 # backquotes of Markdown
 if [[ -z ${GUIDE-} ]]; then
@@ -15,10 +15,36 @@ document stick 7234
 document stick 9111
 printf '\n4.  Caches\n\n   A cache MUST be quick.\n' >>stick/rfc9111.txt
 printf '\n4.2.1.  Calculating Freshness Lifetime\n\n   Some words on a cache and its freshness lifetime.\n' >>stick/rfc9111.txt
+# headings PREFIX FIRST LAST: prints empty sections, since a heading counts only if it continues the numbering.
+headings() { seq -f "$1%g.  Filler" "$2" "$3" | sed 's/^/\n/'; }
+# too_large SECTION WORD: prints a section for `diff` to compare.
+too_large() {
+    printf '\n%s.  413 %s Too Large\n\n' "$1" "$2"
+    echo "   Status 413 ($2 Too Large) turns away an oversized upload."
+    echo "   An impatient server MAY hang up on the $2 and on its sender."
+    echo '   A polite server SHOULD suggest a better moment.'
+}
+document stick 7231
+{ headings '' 1 6 && headings 6. 1 5 && headings 6.5. 1 10 && too_large 6.5.11 Payload; } >>stick/rfc7231.txt
+document stick 9110
+{
+    headings '' 1 8 && headings 8. 1 3
+    printf '\n8.3.2.  Charset\n\n   HTTP lists them in Accept-Encoding, among others.\n'
+    headings '' 9 15 && headings 15. 1 5 && headings 15.5. 1 13 && too_large 15.5.14 Content
+} >>stick/rfc9110.txt
+cat >stick/errata.json <<'END'
+[{"errata_id": "7419", "doc-id": "RFC9110", "errata_status_code": "Verified", "errata_type_code": "Technical",
+  "section": "8.3.2", "orig_text": "HTTP lists them in Accept-Encoding, among others.",
+  "correct_text": "HTTP lists them in Accept-Charset, among others.", "update_date": "2023-01-02 00:00:00"}]
+END
 cat >stick/rfc-index.txt <<'END'
 (CREATED ON: 01/02/2023.)
 
+7231 Old Semantics. A. Author. June 2014. (Obsoleted by RFC9110) (Status: PROPOSED STANDARD)
+
 7234 Old Caching. A. Author. June 2014. (Obsoleted by RFC9111) (Status: PROPOSED STANDARD)
+
+9110 HTTP Semantics. A. Author. June 2022. (Obsoletes RFC7231) (Status: INTERNET STANDARD)
 
 9111 HTTP Caching. A. Author. June 2022. (Obsoletes RFC7234) (Status: INTERNET STANDARD)
 
