@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 
-patience=$((5 * patience)) # one command makes up to eight runs
+patience=$((5 * patience)) # one command makes up to ten runs
 while read -r -a settings; do
     echo "${settings[*]}"
     rm -rf R
@@ -14,5 +14,5 @@ done <<'END'
 --peers 2 --files 1 --size 2k --up 0
 --peers 2 --files 1 --size 2k --up 20k --repeat 2
 --peers 4 --files 12 --size 20k --up 4m
---peers 9 --files 16 --size 2k --up 0 --task best
+--peers 9 --files 16 --size 2k --up 0 --task best,distributed
 END

@@ -3,7 +3,7 @@
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 
-patience=$((20 * patience)) # one command makes up to four long runs
+patience=$((20 * patience)) # one command makes up to five long runs
 while read -r -a settings; do
     echo "${settings[*]}"
     rm -rf R

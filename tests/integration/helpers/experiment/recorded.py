@@ -3,7 +3,13 @@ import json
 from collections import Counter
 from pathlib import Path
 
-CENTRAL, BEST, WORST, SWARM = TASKS = "task1-centralised", "task2-best", "task2-worst", "task3-swarm"
+# In the order in which they run, which is also their order in the pages and plots.
+TASKS = "task1-centralised", "task2-distributed", "task2-best", "task2-worst", "task3-swarm"
+CENTRAL, DISTRIBUTED, BEST, WORST, SWARM = TASKS
+STORED = CENTRAL, BEST, WORST, SWARM, DISTRIBUTED  # their order in the JSON and CSV files
+WITH_SHARES = DISTRIBUTED, BEST, WORST
+NAMES = dict(zip(TASKS, ("Centralised", "Distributed", "Distributed (best case)", "Distributed (worst case)",
+                         "The swarm")))
 
 
 def total(files, key):

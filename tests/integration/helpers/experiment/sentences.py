@@ -9,7 +9,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-from recorded import BEST, CENTRAL, SWARM, WORST, total
+from recorded import BEST, CENTRAL, DISTRIBUTED, NAMES, SWARM, TASKS, WITH_SHARES, WORST, total
 from rounding import digits, scaled
 
 OUT = Path(sys.argv[1])
@@ -19,7 +19,6 @@ RUNS = {run["task"]: run for run in REPORT["runs"]}
 PEERS, FILES, UP = REPORT["peers"], REPORT["files"], REPORT["up_bytes_per_s"]
 REPEATS = len(REPORT["runs"][0]["repeats_us"])
 DOCUMENTS = FILES // (PEERS - 1) * PEERS
-NAMES = {CENTRAL: "Centralised", BEST: "Distributed (best case)", WORST: "Distributed (worst case)", SWARM: "The swarm"}
 # How the sentences begin that define a term or an arrangement, and hold for every run.
 DEFINITIONS = (
     "A peer is a program", "Is it faster for them", "P0 has all files.", "The others download from it",
@@ -29,7 +28,7 @@ DEFINITIONS = (
     "It leaves out the pauses", "A shorter Time can", "Sum of all peers: the", "The registration server keeps",
     "It listed these peers:", "ID: the public", "Active: 1 means", "TTL: seconds", "The server never lists",
     "Each peer keeps an RFC index", "Host, Port: the", "The extra peer sent these", "Its cookie is shown",
-    "A body is shown")
+    "A body is shown", "Each downloads from all")
 
 
 def files_of(run):
@@ -94,10 +93,13 @@ def senders(run):
     if run["task"] == CENTRAL:
         assert not any(sent[1:])
         return f"In the centralised case, P0 sent all {moved}, and no other peer sent anything."
+    most = f"the busiest, P{sent.index(max(sent))}, sent {scaled(max(sent))} out of a total of {moved}."
+    if run["task"] == DISTRIBUTED:
+        assert len({(f["rfc"], f["from"]) for f in files_of(run)}) == DOCUMENTS, "a document had two senders"
+        return f"In the distributed case, each peer sent its own documents to all others at once; {most}"
     if run["task"] == BEST:
         assert all(sent)
-        return (f"In the best case, all peers uploaded concurrently; the busiest, P{sent.index(max(sent))}, sent "
-                f"{scaled(max(sent))} out of a total of {moved}.")
+        return f"In the best case, all peers uploaded concurrently; {most}"
     if run["task"] == WORST:
         for peer in run["peers"]:
             turns = [int(f["from"][1:]) for f in peer["files"]]
@@ -132,10 +134,10 @@ def bound(run):
 
 
 def legends():
-    if BEST in RUNS or WORST in RUNS:
+    if any(task in RUNS for task in WITH_SHARES):
         yield "In a distributed case, this includes the downloads of P0."
     for task, run in RUNS.items():
-        assert (run["peers"][0]["peer"] == "P0") == (task in (BEST, WORST))
+        assert (run["peers"][0]["peer"] == "P0") == (task in WITH_SHARES)
         if REPEATS > 1:
             assert run["slowest_us"] == sorted(run["repeats_us"])[(REPEATS - 1) // 2]
             yield f"These results are from the median of {REPEATS} runs."
@@ -150,7 +152,7 @@ def rows_of(first_headings):
 
 
 def recording():
-    first = REPORT["runs"][0]
+    first = RUNS[min(RUNS, key=TASKS.index)]
     yield (f"After the timed part of the first run ({first['title']}), an extra peer joined the others to record the "
            "indexes and the messages below.")
     yield "It counts in no figure of this report."
@@ -164,7 +166,7 @@ def recording():
         assert [host, port] in ([row[1], row[5]] for row in peers) and sizes.get(int(rfc), int(size)) == int(size)
     # In a distributed case, P0 also knows of other peers' copies.
     entries = int(re.search(r"index had (\d+) entries", PAGE)[1])
-    assert DOCUMENTS <= entries <= DOCUMENTS * (PEERS if first["task"] in (BEST, WORST) else 1), entries
+    assert DOCUMENTS <= entries <= DOCUMENTS * (PEERS if first["task"] in WITH_SHARES else 1), entries
     assert len(index) == min(entries, 10)
     yield f"P0's index had {entries} entries{', beginning with these' if entries > 10 else ''}:"
 
