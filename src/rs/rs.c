@@ -1,5 +1,6 @@
 /* Starts and stops the registration server, and maps each message to its handler. */
 #include "internal.h"
+#include "snapshot.h"
 
 #include "p2pdi/common/server/tunnel.h"
 
@@ -76,6 +77,7 @@ static const struct service_role role = {
     .wrong_role_text = "this is a registration server; send this request to a peer",
     .customise_fault = map_error_to_fault,
     .on_served = rs_view_record_request,
+    .on_parked_response = rs_view_record_parked_response,
     .tick = on_tick,
     .complete_poll = rs_resume_poll,
     .list_zstd_level = CODING_LEVEL_FAST,

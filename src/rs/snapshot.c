@@ -2,6 +2,7 @@
  * Collects what the server's dashboard shows: the peers' records, the last requests, and request
  * rates. Workers write the data, and the dashboard's thread takes snapshots of it.
  */
+#include "snapshot.h"
 #include "internal.h"
 
 #include "p2pdi/common/base/array.h"
@@ -142,8 +143,12 @@ void rs_view_record_request(const struct service_request *q, bool understood)
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
     if (understood && q->parsed->method == WIRE_TUNNEL && q->status == 200)
         return;
+    struct rows *requests = &v->board.content.requests;
+    struct snap_heads heads = {
+        service_head_text(q->message),
+        service_head_text((struct slice){q->response_head, q->response_head_len})};
     lock_acquire(&v->lock);
-    struct snap_request *row = rows_append(&v->board.content.requests);
+    struct snap_request *row = rows_append(requests);
     if (row != NULL) {
         *row = (struct snap_request){
             .time_s = clock_wall_s(),
@@ -151,9 +156,31 @@ void rs_view_record_request(const struct service_request *q, bool understood)
             .addr = *server_conn_remote(q->conn),
             .kind = understood ? request_kinds[q->parsed->method] : SNAP_REQUEST_OTHER,
             .status = q->status,
+            .heads = heads,
         };
-        rows_drop_front(&v->board.content.requests, SNAP_REQUESTS_MAX);
+        /* The label is the row's permanent number plus one. */
+        server_conn_label_parked(q->conn, requests->first_row_number + requests->count);
+        rows_drop_front(requests, SNAP_REQUESTS_MAX);
+    } else {
+        snap_heads_fini(&heads);
     }
+    lock_release(&v->lock);
+    notify_dashboard(v);
+}
+
+void rs_view_record_parked_response(struct service *s, uint64_t label, struct slice head)
+{
+    struct rs_view *v = ((struct rs *)s->owner)->view;
+    struct rows *requests = &v->board.content.requests;
+    struct shared_text *text = service_head_text(head);
+    struct snap_request *row = NULL;
+    lock_acquire(&v->lock);
+    if (label > requests->first_row_number) /* otherwise the row has been dropped */
+        row = rows_edit(requests, (size_t)(label - 1 - requests->first_row_number));
+    if (row != NULL)
+        row->heads.response = text;
+    else
+        shared_text_unref(text);
     lock_release(&v->lock);
     notify_dashboard(v);
 }
@@ -237,6 +264,7 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
 static void start_watching(struct rs *rs, struct rs_view *v)
 {
     struct snap_rs_status *s = &v->board.content.rs;
+    rs->tracer.keeps_heads = true;
     atomic_store(&v->has_dashboard, true);
     reload_records(rs->registry, v);
     lock_acquire(&v->lock);
@@ -323,6 +351,7 @@ void rs_stop_snapshots(struct rs *rs)
     struct rs_view *v = rs->view;
     lock_acquire(&rs->registry->lock);
     atomic_store(&v->has_dashboard, false);
+    rs->tracer.keeps_heads = false;
     lock_acquire(&v->lock);
     rows_clear(&v->board.content.records);
     rows_clear(&v->board.content.requests);

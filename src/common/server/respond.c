@@ -78,6 +78,12 @@ struct server_token server_conn_park(struct server_conn *c)
 {
     assert(!c->is_parked);
     c->is_parked = true;
+    c->parked_label = 0;
     STATS_ADD(c->server->stats, connections_parked, 1);
     return server_conn_token(c);
+}
+
+void server_conn_label_parked(struct server_conn *c, uint64_t label)
+{
+    c->parked_label = label;
 }

@@ -159,6 +159,7 @@ struct server_conn {
     bool is_half_closed;        /* the client has shut down its sending side */
     bool is_broken_or_detached; /* the connection must be closed */
     bool is_parked;             /* a request waits for server_respond */
+    uint64_t parked_label;      /* see server_conn_label_parked; 0: none */
     bool is_lingering;          /* output is sent; discarding input until the client closes */
     bool is_refused; /* the output is a short refusal, which the listener may send itself */
     bool is_tether;  /* a duplicate of the socket keeps the TCP connection open */

@@ -1,7 +1,8 @@
-/* Sends and traces responses. Worker threads; any thread may respond on a parked connection. */
+/* Sends responses. Worker threads; any thread may respond on a parked connection. */
 #include "p2pdi/common/service/service.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/net/keys.h"
 #include "p2pdi/common/service/gate.h"
@@ -11,73 +12,6 @@
 
 #define HEAD_MAX ((size_t)4096)
 #define PAGE_MAX ((size_t)1 << 20)
-
-/* ---- traces ---------------------------------------------------------------------------------- */
-
-static void mask_cookies(struct buf *out, const char *bytes, size_t len)
-{
-    static const char field[] = "cookie:";
-    const size_t field_len = sizeof(field) - 1;
-    size_t from = 0;
-    for (size_t i = 0; i + field_len <= len; i++) {
-        if (strncasecmp(bytes + i, field, field_len) != 0)
-            continue;
-        i += field_len;
-        while (i < len && bytes[i] == ' ')
-            i++;
-        size_t end = i;
-        while (end < len && bytes[end] != '\r' && bytes[end] != '\n' && bytes[end] != ' ')
-            end++;
-        buf_append(out, bytes + from, i - from);
-        buf_append_str(out, "****");
-        from = end;
-        i = end;
-    }
-    buf_append(out, bytes + from, len - from);
-}
-
-void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
-                   const char *head, size_t head_len, const char *body, size_t body_len)
-{
-    if (t == NULL || t->trace == NULL)
-        return;
-    struct buf shown;
-    buf_init(&shown, head_len + body_len + WIRE_HEAD_MAX);
-    mask_cookies(&shown, head, head_len);
-    if (body_len > 0)
-        buf_append(&shown, body, body_len);
-    if (buf_status(&shown) == DI_OK) {
-        lock_acquire(&t->lock);
-        t->trace(t->arg, received, remote, buf_bytes(&shown), shown.len);
-        lock_release(&t->lock);
-    }
-    buf_fini(&shown);
-}
-
-void service_trace_malformed(struct service_tracer *t, const struct addr *remote,
-                             struct slice bytes)
-{
-    const size_t len = bytes.n < WIRE_HEAD_MAX ? bytes.n : WIRE_HEAD_MAX;
-    struct slice rest = {bytes.p, len};
-    for (bool has_begun = false; rest.n > 0;) {
-        /* A length of 1 allows for the CR of an empty line. */
-        const bool is_empty = slice_split(rest, '\n', &rest).n <= 1;
-        if (is_empty && has_begun)
-            break;
-        has_begun = !is_empty;
-    }
-    if (len > 0)
-        service_trace(t, true, remote, bytes.p, len - rest.n, NULL, 0);
-}
-
-void service_trace_exchange(struct service_tracer *t, struct service_exchange x)
-{
-    void (*watch)(void *, const struct service_exchange *) = t->on_exchange;
-    if (x.request->since_version.p != NULL)
-        t->poll_count++;
-    else if (watch != NULL && x.err != DI_CANCELLED)
-        watch(t->exchange_arg, &x);
-}
 
 /* ---- responses ------------------------------------------------------------------------------- */
 
@@ -184,6 +118,22 @@ static size_t trace_and_split_body(struct service *s, const struct addr *remote,
     return count;
 }
 
+static void queue_head(struct service_request *q, struct buf *head)
+{
+    if (q->response_head != NULL && head->len > 0) {
+        q->response_head_len = DI_MIN(head->len, (size_t)SERVICE_HEAD_CAP);
+        memcpy(q->response_head, buf_bytes(head), q->response_head_len);
+    }
+    server_conn_send_buf(q->conn, head);
+}
+
+void service_send_head(struct service_request *q, struct buf *head)
+{
+    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(head),
+                  head->len, NULL, 0);
+    queue_head(q, head);
+}
+
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body)
 {
     struct server_shared_bytes pieces[SERVER_SHARED_MAX];
@@ -194,7 +144,7 @@ void service_send(struct service_request *q, struct buf *head, const struct serv
     }
     size_t count = trace_and_split_body(q->service, server_conn_remote(q->conn), head,
                                         q->parsed->method != WIRE_HTTP_HEAD ? body : NULL, pieces);
-    server_conn_send_buf(q->conn, head);
+    queue_head(q, head);
     for (size_t i = 0; i < count; i++)
         server_conn_send_shared(q->conn, pieces[i].bytes, pieces[i].len, pieces[i].release,
                                 pieces[i].arg);
@@ -221,9 +171,7 @@ void service_send_error(struct service_request *q, int status, const char *text)
     wire_fault_set(&fault, status, "%s", text);
     buf_init(&out, HEAD_MAX);
     service_format_error(&out, q->parsed, &fault);
-    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&out), out.len,
-                  NULL, 0);
-    server_conn_send_buf(q->conn, &out);
+    service_send_head(q, &out);
     if (q->parsed->should_close || wire_status_closes_connection(status))
         server_conn_close_after_send(q->conn);
 }

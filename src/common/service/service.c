@@ -71,10 +71,14 @@ static void notify_dashboards(const struct service_request *q, bool understood)
     remote.port = q->parsed->has_port ? q->parsed->port : 0;
     /* A parked request other than a long poll is served again later, and reported then. */
     if (understood && s->tracer != NULL && (is_poll || !q->is_parked))
-        service_trace_exchange(s->tracer, (struct service_exchange){.is_incoming = true,
-                                                                    .remote = remote,
-                                                                    .request = q->parsed,
-                                                                    .status = q->status});
+        service_trace_exchange(
+            s->tracer,
+            (struct service_exchange){.is_incoming = true,
+                                      .remote = remote,
+                                      .request = q->parsed,
+                                      .status = q->status,
+                                      .request_head = q->message,
+                                      .response_head = {q->response_head, q->response_head_len}});
     if (s->role->on_served != NULL && (!is_poll || q->status >= 400))
         s->role->on_served(q, understood);
 }
@@ -84,6 +88,7 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
     struct service *s = ctx;
     struct wire_request wire = {0};
     struct wire_fault fault = {0};
+    char response_head[SERVICE_HEAD_CAP];
     struct service_request q = {.service = s,
                                 .conn = c,
                                 .parsed = &wire,
@@ -91,6 +96,8 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
                                 .now_us = clock_mono_us(),
                                 .status = 200};
 
+    if (s->tracer != NULL && s->tracer->keeps_heads)
+        q.response_head = response_head;
     service_trace(s->tracer, true, server_conn_remote(c), message, len, NULL, 0);
     int status = wire_parse_any_form(message, len, &wire, &fault);
     /* WIRE_METHOD_COUNT stands for the one-line protocol's CLOSE CONNECTION. */
@@ -115,6 +122,12 @@ static void on_message(void *ctx, struct server_conn *c, const char *message, si
     else
         s->role->handler[wire.method](&q);
     notify_dashboards(&q, status == 0);
+}
+
+static void on_parked_response(void *ctx, uint64_t label, const struct buf *head)
+{
+    struct service *s = ctx;
+    s->role->on_parked_response(s, label, buf_slice(head));
 }
 
 static void on_dropped(void *ctx, struct server_token token)
@@ -158,6 +171,7 @@ enum di_err service_start(struct service *s, struct server_config cfg, char why[
         .serve = on_message,
         .write_refusal = service_format_refusal,
         .on_refused = on_refused,
+        .on_parked_response = on_parked_response,
         .on_parked_closed = on_dropped,
         .tick = on_tick,
     };

@@ -351,11 +351,14 @@ static enum di_err check_head(const struct session *s, const struct transfer *t,
 static void trace_response(struct session *s, const struct transfer *t, int status, enum di_err err)
 {
     const struct wire_request request = {.method = WIRE_GET_RFC, .rfc = t->request.rfc};
+    struct service_exchange x = {
+        .remote = s->holder, .request = &request, .status = status, .err = err};
+    if (client_stream(s->client) != NULL) /* the original program gets the one-line form instead */
+        x.request_head = slice_of(t->request_head);
+    if (err == DI_OK)
+        x.response_head = client_last_head(s->client);
     if (err == DI_OK || t->state == TRANSFER_RUNNING)
-        service_trace_exchange(
-            &s->owner->env->client_env.tracer,
-            (struct service_exchange){
-                .remote = s->holder, .request = &request, .status = status, .err = err});
+        service_trace_exchange(&s->owner->env->client_env.tracer, x);
 }
 
 enum di_err responses_receive(struct session *s)

@@ -42,6 +42,7 @@ struct transfer {
     _Atomic(int64_t) end_us;            /* when the document was complete; 0: not yet */
     bool is_resumed; /* has bytes from elsewhere, so a mismatch may not be this holder's fault */
     int64_t start_us;
+    char request_head[512]; /* the latest request, if a dashboard is open */
     struct transfer *prev, *next;
 };
 

@@ -91,9 +91,7 @@ static bool send_head(struct service_request *q, const struct sha256 *sha256, st
         wire_head_field_u64(&head, "Content-Length", body.n);
     service_append_coding_fields(&head, WIRE_FRAMED, coding);
     wire_head_end(&head);
-    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
-                  head.len, NULL, 0);
-    server_conn_send_buf(q->conn, &head);
+    service_send_head(q, &head);
     return follows;
 }
 
@@ -211,8 +209,8 @@ static bool is_signed_companion(enum companion c, const struct companion_file *f
 
 /*
  * HTTP clients get a file that came from another peer only if it is signed. Someone may copy /rfc/
- * into a library, where rfc-index.txt is then trusted as the user's own. A forged index could make
- * private files there pass for RFCs.
+ * into a library, where a forged file would count as the user's own, and could not be removed by
+ * deleting it from the hidden directory.
  */
 bool serve_find_public_companion(struct library *lib, enum companion c, struct companion_file *out)
 {
@@ -242,9 +240,7 @@ static void send_public_head(struct service_request *q, int status, enum compani
     service_append_coding_fields(&head, WIRE_HTTP, status == 200 ? coding : CODING_IDENTITY);
     wire_head_field(&head, "X-Content-Type-Options", "nosniff");
     wire_head_end(&head);
-    service_trace(q->service->tracer, false, server_conn_remote(q->conn), buf_bytes(&head),
-                  head.len, NULL, 0);
-    server_conn_send_buf(q->conn, &head);
+    service_send_head(q, &head);
 }
 
 void serve_public_companion(struct service_request *q, const char *name)

@@ -110,6 +110,11 @@ struct server_callbacks {
      */
     void (*on_refused)(void *ctx, struct server_conn *c, const struct buf *data,
                        const struct buf *response);
+    /*
+     * Receives the head of a deferred response, if server_conn_label_parked has given its request a
+     * label. Called by the listener or a worker, always after `serve` has returned. May be NULL.
+     */
+    void (*on_parked_response)(void *ctx, uint64_t label, const struct buf *head);
     /* The listener calls this when a connection closes while its request is parked. May be NULL. */
     void (*on_parked_closed)(void *ctx, struct server_token token);
     /*
@@ -205,6 +210,8 @@ void server_conn_hand_over(struct server_conn *c, struct server *to);
  * this connection wait until then.
  */
 struct server_token server_conn_park(struct server_conn *c);
+/* Gives a parked request a nonzero label for on_parked_response. Ignored if it is not parked. */
+void server_conn_label_parked(struct server_conn *c, uint64_t label);
 
 /* ---- any thread ------------------------------------------------------------------------------ */
 

@@ -10,6 +10,7 @@
 #include "p2pdi/common/service/list_cache.h"
 #include "p2pdi/common/service/waiters.h"
 #include "p2pdi/common/stats/counters.h"
+#include "p2pdi/common/stats/rows.h"
 #include "p2pdi/common/wire/message.h"
 
 struct service;
@@ -25,7 +26,11 @@ struct service_request {
     uint32_t peer_id;
     int status;
     bool is_parked; /* the response is deferred (service_park_request) */
+    /* Receives the start of the response, up to its capacity. NULL: no dashboard needs it. */
+    char *response_head;
+    size_t response_head_len;
 };
+#define SERVICE_HEAD_CAP 2048 /* the capacity of service_request.response_head */
 
 /* The parts that differ between a peer's server and the RS. */
 struct service_role {
@@ -40,6 +45,8 @@ struct service_role {
      * for a malformed request. May be NULL.
      */
     void (*on_served)(const struct service_request *q, bool understood);
+    /* See on_parked_response in struct server_callbacks. May be NULL if no request gets a label. */
+    void (*on_parked_response)(struct service *s, uint64_t label, struct slice head);
     /* The listener calls this once a second and after server_wake. May be NULL. */
     void (*tick)(struct service *s, int64_t now_us);
     /*
@@ -93,9 +100,10 @@ struct service_exchange {
     const struct wire_request *request;
     int status; /* 0 if no response arrived; see err */
     enum di_err err;
+    struct slice request_head, response_head; /* as on the wire, unmasked; empty: unknown */
 };
 
-/* Traces each message that is received or sent, with the values of Cookie fields masked. */
+/* Traces each message that is received or sent, with cookies and passwords masked. */
 struct service_tracer {
     /* NULL: messages are not traced, and nothing is copied. */
     void (*trace)(void *arg, bool received, const struct addr *remote, const char *bytes,
@@ -107,6 +115,7 @@ struct service_tracer {
      */
     _Atomic(void (*)(void *watcher, const struct service_exchange *x)) on_exchange;
     _Atomic(void *) exchange_arg;
+    _Atomic(bool) keeps_heads;    /* a dashboard is open, which shows the heads of exchanges */
     _Atomic(uint64_t) poll_count; /* automatic requests for changes, sent or received */
 };
 /* Reports the exchange to t->on_exchange. A long poll is only counted. Any thread. */
@@ -117,6 +126,12 @@ void service_trace_malformed(struct service_tracer *t, const struct addr *remote
 /* Traces a message's head and body. body and t may be NULL. Any thread. */
 void service_trace(struct service_tracer *t, bool received, const struct addr *remote,
                    const char *head, size_t head_len, const char *body, size_t body_len);
+/*
+ * Returns the head of a message for a dashboard: sanitised, with cookies and passwords masked, cut
+ * if it is long, and with SNAP_LINE_END after each line. The caller gets the reference. Returns NULL
+ * if the message is empty or memory runs out. Any thread.
+ */
+struct shared_text *service_head_text(struct slice message);
 
 /* ---- responses ------------------------------------------------------------------------------- */
 
@@ -149,6 +164,8 @@ void service_format_error(struct buf *out, const struct wire_request *r,
 
 /* Only worker threads call the following functions. */
 
+/* Traces and sends a head, whose body the caller sends next. Takes ownership of head's memory. */
+void service_send_head(struct service_request *q, struct buf *head);
 /* Sends head and body (may be NULL). Takes ownership of head's memory. */
 void service_send(struct service_request *q, struct buf *head, const struct service_body *body);
 /*
