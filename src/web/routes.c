@@ -122,6 +122,26 @@ static enum di_err write_notes(const struct page_request *v, const struct render
     return err;
 }
 
+static enum di_err write_notes_batch(const struct page_request *v,
+                                     const struct render_context *source, struct buf *out)
+{
+    enum di_err err = DI_OK;
+    json_write_object_begin(out, NULL);
+    json_write_array_begin(out, "notes");
+    for (size_t i = 0; i < v->rfcs.count && err == DI_OK; i++) {
+        struct lookup_rfc doc = {.rfc = v->rfcs.numbers[i]};
+        err = lookup_open(source->lookup, LOOKUP_NOTES, &doc);
+        json_write_object_begin(out, NULL);
+        json_write_u64(out, "rfc", doc.rfc);
+        search_json_write_notes(out, &doc.notes);
+        json_write_object_end(out);
+        lookup_close(&doc);
+    }
+    json_write_array_end(out);
+    end_object(out);
+    return err;
+}
+
 /*
  * Crawlers may fetch the files in /rfc/, but not the pages that are expensive to render. Nor may they
  * fetch index.tsv and index.json, which some host names refuse; `wget -m` would then fail.
@@ -193,6 +213,7 @@ static const struct route routes[] = {
     {"/scores.json", NULL, JSON, NEEDS_INDEX | NEEDS_SEARCH_TERMS, write_scores},
     {"/cards.json", NULL, JSON, NEEDS_ONLY_CARDS, write_cards},
     {"/notes/", ".json", JSON, NEEDS_ONLY_CARDS, write_notes},
+    {"/notes.json", NULL, JSON, NEEDS_ONLY_CARDS, write_notes_batch},
     {"/robots.txt", NULL, TEXT, 0, write_robots},
     {"/opensearch.xml", NULL, "application/opensearchdescription+xml", NEEDS_ORIGIN,
      opensearch_description},
