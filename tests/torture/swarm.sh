@@ -9,8 +9,8 @@ declare -A port
 text() {
     mkdir -p "$1"
     awk -v n="$2" -v len="$3" -v salt="$RANDOM" 'BEGIN {
-        printf "\n\nRequest for Comments: %s\n\n                       The Test Document Number %s\n\n", n, n
-        for (at = 90 + 2 * length(n); at < len; at += 57) printf "   Line %10d of document %10d: %13d\n", at, n, at * salt
+        printf "\n\nA Working Group\nRequest for Comments: %s\n\n                       The Test Document Number %s\n\n", n, n
+        for (at = 106 + 2 * length(n); at < len; at += 57) printf "   Line %10d of document %10d: %13d\n", at, n, at * salt
     }' >"$1/rfc$2.txt"
 }
 

@@ -73,20 +73,20 @@ enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd)
     return open_hidden_subdir(dir_fd, "incoming", out_fd);
 }
 
-void hidden_dir_mark_compared(int dir_fd, const char *name)
+void hidden_dir_add_mark(int dir_fd, const char *subdir, const char *name)
 {
     int subdir_fd = -1;
-    if (open_hidden_subdir(dir_fd, "compared", &subdir_fd) != DI_OK)
+    if (open_hidden_subdir(dir_fd, subdir, &subdir_fd) != DI_OK)
         return;
     const int fd = openat(subdir_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
     close_if_open(fd);
     (void)close(subdir_fd);
 }
 
-bool hidden_dir_was_compared(int dir_fd, const char *name)
+bool hidden_dir_has_mark(int dir_fd, const char *subdir, const char *name)
 {
     char path[2 * HIDDEN_PATH_SIZE];
-    (void)snprintf(path, sizeof path, HIDDEN_DIR "/compared/%s", name);
+    (void)snprintf(path, sizeof path, HIDDEN_DIR "/%s/%s", subdir, name);
     return faccessat(dir_fd, path, F_OK, 0) == 0;
 }
 

@@ -150,6 +150,13 @@ static size_t count_lines(struct slice s)
     return n;
 }
 
+/* `text` is a NUL-terminated copy of `head`. */
+static bool is_error_message(struct slice head, const char *text)
+{
+    return head.n < CONTENT_CHECK_HEAD_BYTES && count_lines(head) <= 2 &&
+           contains_word(text, error_phrases);
+}
+
 /*
  * Does the header belong to another RFC? Generated documents may have any name, since students copy
  * them to get more files. RFC 6312 was published with "6212" in its header.
@@ -193,11 +200,22 @@ const char *content_check_reject_reason(const struct content_check *t)
         return "it is a web page saved as MHTML";
     if (is_json(head))
         return "it is JSON, possibly an error message from a server";
-    if (head.n < sizeof t->head && count_lines(head) <= 2 && contains_word(text, error_phrases))
+    if (is_error_message(head, text))
         return "it is an error message from a server";
     if (has_other_number(t))
         return "its header has a different RFC number; rename the file, or edit its header";
     return NULL;
+}
+
+bool content_check_is_failed_copy(struct slice head)
+{
+    struct content_check t = {0};
+    char text[sizeof t.head + 1] = "";
+
+    content_check_feed(&t, head);
+    memcpy(text, t.head, t.head_len);
+    return t.head_len == 0 || t.longest_nul_run == t.size_bytes || scan_word(text, html_tags) > 0 ||
+           is_error_message((struct slice){t.head, t.head_len}, text);
 }
 
 const char *content_check_rfc(uint32_t rfc, struct slice bytes)

@@ -81,7 +81,7 @@ touch -d '2 minutes ago' e.rfcs/*
 start_peer e
 offer e 2
 expect 0 dummies get 1 2 --rs "$rs" --share f.rfcs --state "$work/c.state"
-diff -r e.rfcs f.rfcs
+diff -r -x .p2pdi e.rfcs f.rfcs
 
 # The real RFC 6312 has a misprinted heading, which no user can mend.
 document d.rfcs 6212

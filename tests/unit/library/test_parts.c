@@ -254,6 +254,7 @@ PART_TEST(a_scan_deletes_old_parts_and_those_of_complete_documents)
 PART_TEST(two_parts_of_a_number_are_kept_until_its_document_is_here)
 {
     enum { EDITIONS = 5 };
+    static const char text[] = "A Working Group\nRequest for Comments: 8609\n";
     char name[NAME_PART_SIZE];
     uint64_t have = 0;
     for (uint8_t i = 1; i <= EDITIONS; i++) {
@@ -266,7 +267,7 @@ PART_TEST(two_parts_of_a_number_are_kept_until_its_document_is_here)
     assert_int_equal(count_files(), 2);
     name_format_part(8609, &(struct sha256){{EDITIONS}}, name);
     assert_true(help_exists(dir, name));
-    assert_int_equal(help_publish(h.lib, 8609, "the document", 12, ""), DI_OK);
+    assert_int_equal(help_publish(h.lib, 8609, text, sizeof text - 1, ""), DI_OK);
     assert_int_equal(count_files(), 1);
 }
 

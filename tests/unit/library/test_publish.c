@@ -200,6 +200,8 @@ static void let_disk_go_on(struct help_waiter *told)
 
 PUBLISH_TEST(the_drive_is_flushed_before_and_after_a_document_gets_its_name)
 {
+    /* The first stub also creates the directories for its mark, which takes further flushes. */
+    assert_int_equal(help_publish(h.lib, 4, "four", 4, ""), DI_OK);
     flushes = cached_renames = 0;
     assert_int_equal(help_publish(h.lib, 5, "five", 4, ""), DI_OK);
     assert_int_equal(cached_renames, 0);
@@ -337,7 +339,7 @@ PUBLISH_TEST(each_replaced_file_is_kept_also_on_a_disk_without_hard_links)
 PUBLISH_TEST(a_file_that_cannot_be_kept_is_not_replaced)
 {
     assert_int_equal(help_publish(h.lib, 5, "old", 3, ""), DI_OK);
-    help_write_text(dir, ".p2pdi", "a file in the way");
+    help_write_text(dir, ".p2pdi/replaced", "a file in the way");
     assert_int_not_equal(help_publish(h.lib, 5, "new", 3, ""), DI_OK);
     help_assert_listed(&h, 5, "old");
     assert_true(part_exists(5, "new"));

@@ -20,13 +20,12 @@ enum di_err hidden_dir_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
 /* Like hidden_dir_open, but for HIDDEN_INCOMING. */
 enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
 
-/*
- * Records that an update has compared an RFC with its upstream copy, by creating an empty file
- * `name` in the subdirectory "compared". If that fails, the next update merely downloads the RFC
- * again.
- */
-void hidden_dir_mark_compared(int dir_fd, const char *name);
-bool hidden_dir_was_compared(int dir_fd, const char *name);
+/* A mark is an empty file in one of these subdirectories. Its name identifies a text. */
+#define HIDDEN_MARKS_COMPARED "compared"     /* an update has compared it with the upstream copy */
+#define HIDDEN_MARKS_DOWNLOADED "downloaded" /* p2pdi has downloaded it (store/foreign.h) */
+/* Creates a mark. Errors are ignored, because a missing mark loses no data. */
+void hidden_dir_add_mark(int dir_fd, const char *subdir, const char *name);
+bool hidden_dir_has_mark(int dir_fd, const char *subdir, const char *name);
 
 /*
  * Renames the file `from` to `name`. Both are relative to the library dir_fd; `name` must be short

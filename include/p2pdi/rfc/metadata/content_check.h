@@ -34,6 +34,11 @@ const char *content_check_reject_reason(const struct content_check *t);
 const char *content_check_bytes(struct slice bytes);
 /* Like content_check_bytes, but also rejects a text whose header has a number other than `rfc`. */
 const char *content_check_rfc(uint32_t rfc, struct slice bytes);
+/*
+ * Do a file's first bytes look like the result of a crash or a failed download: blank, all zeros, a
+ * web page or a server's error message? Other rejected files may be somebody's documents.
+ */
+bool content_check_is_failed_copy(struct slice head);
 /* Do the bytes begin like UTF-16, with or without a byte order mark? */
 bool content_check_is_utf16(struct slice bytes);
 /* Do the lines end with a bare CR, as on old Macs? */

@@ -1,0 +1,139 @@
+#!/bin/bash
+# A directory that the user has not chosen is not used if it may hold a project's own documents.
+here=$(dirname "$(realpath "$0")")
+# shellcheck source=tests/integration/helpers/lib.sh
+source "$here/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$here/../helpers/signed.sh"
+
+export HOME=$work/home
+unset XDG_STATE_HOME XDG_CONFIG_HOME
+mkdir "$HOME" stick
+signer librarian
+echo 'A stub for the lab' >stick/rfc5.txt
+mkdir b.rfcs
+echo 'Another stub' | tee b.rfcs/rfc6.txt >b.rfcs/rfc7.txt
+for n in 13 8601 8602; do document b.rfcs $n; done
+start_rs rs
+start_peer b
+offer b 5
+network=(--rs "$rs" --listen 127.0.0.1:0)
+update=(update --search=no --from "$work/b.rfcs")
+proposal='Proposal\n\nClose an office.\nConfidential.\n'
+
+# in_project CODE ARGUMENT...: like expect, in the project's directory. The errors are in run.err.
+in_project() {
+    (cd "$work/project" && expect "$1" "$work/run" "${@:2}")
+}
+# new_project [FILE FORMAT]...: a new user, and a project with these files in its directory rfcs.
+new_project() {
+    rm -rf project "$HOME"
+    mkdir -p project/rfcs/accepted "$HOME"
+    while (($# > 0)); do
+        # shellcheck disable=SC2059
+        printf "$2" >"project/rfcs/$1"
+        shift 2
+    done
+}
+disk() { find project "$HOME" -printf '%p %s %T@\n' | sort; }
+# is_refused FILE ARGUMENT...: the command names that file, and changes nothing.
+is_refused() {
+    local before
+    before=$(disk)
+    in_project 2 "${@:2}"
+    has run.err "$1 is not recognised" --share
+    diff <(echo "$before") <(disk)
+}
+# follow_hint: runs the suggested command in the project.
+follow_hint() {
+    local hint
+    hint=$(sed -n 's/^ *try: .*\bp2pdi //p' run.err)
+    eval "in_project 0 $hint"
+}
+
+# Every command that serves or writes refuses. Lookups and diagnoses do not.
+new_project rfc0014.txt "$proposal"
+document project/rfcs 8601
+is_refused rfc0014.txt peer "${network[@]}"
+is_refused rfc0014.txt mirror "${network[@]}"
+is_refused rfc0014.txt open --json
+is_refused rfc0014.txt verify --repair --rs "$rs"
+is_refused rfc0014.txt "${update[@]}"
+is_refused rfc0014.txt get 8602 "${network[@]}"
+follow_hint
+cmp b.rfcs/rfc8602.txt "$HOME/rfcs/rfc8602.txt"
+in_project 0 read 8601
+in_project 0 library
+
+# The hint never leads to another directory with private documents, and does not pretend that `sign` could use a new one.
+new_project rfc0014.txt "$proposal"
+is_refused rfc0014.txt sign --with "$work/librarian" --yes
+has run.err 'if none of its files is private'
+follow_hint
+cp -r project/rfcs "$HOME"
+is_refused rfc0014.txt "${update[@]}"
+follow_hint
+[[ ! -e $HOME/rfcs/rfc8601.txt && -e $HOME/rfc-library/rfc8601.txt ]] || fail "$(ls -R "$HOME")"
+
+# Files that a peer would offer or replace.
+while IFS='|' read -r file format; do
+    new_project "$file" "$format"
+    document project/rfcs 8601
+    is_refused "$file" "${update[@]}"
+done <<END
+accepted/rfc3.html|<html>$proposal
+RFC2024.pdf|%%PDF-1.4\n
+rfc13.txt|\xff\xfeA\0c\0m\0e\0\n\0
+rfc13.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
+RFC-0013.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
+rfc13.txt|%5000s$proposal
+rfc8602.txt|{"proposal": "close an office"}\n
+END
+
+# Files that are never offered stop nothing, and a failed copy is repaired.
+while IFS='|' read -r file format; do
+    new_project "$file" "$format"
+    document project/rfcs 8601
+    in_project 0 "${update[@]}"
+    cmp {b.rfcs,project/rfcs}/rfc8602.txt
+done <<END
+0001-title.md|$proposal
+RFC-0002.txt|$proposal
+0004-plan.pdf|%%PDF-1.4\n
+rfc8601.pdf|%%PDF-1.4\n
+rfc8602.txt|
+rfc8602.txt| \n\n
+rfc8602.txt|\0\0\0\0\0\0\0\0
+rfc8602.txt|<html><body>Please log in</body></html>\n
+rfc8602.txt|404: Not Found\n
+END
+
+# Downloads are recognised, however the library was chosen. An edited one is not, and a text with a low number vouches
+# for no other format.
+new_project
+in_project 0 get 6 --share rfcs "${network[@]}"
+in_project 0 update --search=no --from "$work/stick"
+in_project 0 get 7 "${network[@]}"
+in_project 0 get all "${network[@]}"
+echo '%PDF-1.4' >project/rfcs/rfc13.pdf
+is_refused rfc13.pdf get all "${network[@]}"
+rm project/rfcs/rfc13.pdf
+echo 'A private note' >>project/rfcs/rfc6.txt
+is_refused rfc6.txt get all "${network[@]}"
+
+# That project is the remembered library, which is no choice. An option, a variable or the configuration is one.
+(cd project/rfcs && expect 2 "$work/run" "${update[@]}")
+has run.err 'rfc6.txt is not recognised'
+expect 2 run open --json
+has run.err 'rfc6.txt is not recognised'
+P2PDI_REMEMBERED=yes in_project 0 "${update[@]}"
+P2PDI_SHARE=rfcs in_project 0 "${update[@]}"
+in_project 0 "${update[@]}" --share rfcs
+mkdir -p "$HOME/.config/p2pdi"
+echo "share = $work/project/rfcs" >"$HOME/.config/p2pdi/config"
+in_project 0 "${update[@]}"
+
+# A mirror of the RFC Editor's site is a library, although it has PDFs without a text.
+new_project rfc8.pdf '%%PDF-1.4\n'
+for n in {5001..6000}; do printf 'A Working Group\nRequest for Comments: %d\n\nText.\n' "$n" >"project/rfcs/rfc$n.txt"; done
+in_project 0 get 8601 "${network[@]}"
