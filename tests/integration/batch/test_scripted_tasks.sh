@@ -1,8 +1,8 @@
 #!/bin/bash
-# Types the shell loops of docs/EXPERIMENT.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
+# Types the shell loops of docs/DASHBOARD.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
 if [[ -z ${PAGE-} ]]; then
     unshare -rnpf --mount-proc true 2>/dev/null || { echo "no namespaces here"; exit 77; }
-    PAGE=$(realpath "$(dirname "$0")/../../../docs/EXPERIMENT.md") exec unshare -rnpf --mount-proc --kill-child "$0"
+    PAGE=$(realpath "$(dirname "$0")/../../../docs/DASHBOARD.md") exec unshare -rnpf --mount-proc --kill-child "$0"
 fi
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
@@ -51,4 +51,10 @@ type_task() {
 start rs rs --json
 event rs listening
 type_task 'One holder' script1 5
-type_task 'Six holders' script2 6
+P2PDI_JSON=yes type_task 'Six holders' script2 6
+# No peer passes on its downloads, so all RFCs of one peer's share come from that peer.
+for name in p{0..5}; do
+    jq -Rnre '[inputs | fromjson? | select(.event == "done") | [(.rfc / 10 | floor), .from]] | unique
+        | length == 5 and (map(.[1]) | unique | length) == 5' "script2/$name.log" >/dev/null ||
+        fail "$name did not get each share from its first holder"
+done
