@@ -23,6 +23,8 @@ void polls_free(struct polls *p);
  * too much CPU time; the next call restarts it.
  */
 void polls_maintain(struct polls *p, unsigned wait_s);
+/* Works like polls_maintain, but for this one neighbour. Returns whether it is being polled. */
+bool polls_maintain_one(struct polls *p, const struct addr *neighbour, unsigned wait_s);
 /* If `on`, ends all polls, and blocks new ones until called with `on` false. Any thread. */
 void polls_suspend(struct polls *p, bool on);
 /* Interrupts the polls. Each partner's next poll asks for an immediate response. Any thread. */

@@ -5,6 +5,8 @@
  * (query_rounds.c). A round runs every second while a caller is waiting for documents, and
  * immediately when a wanted document has no holder left. Otherwise the pauses grow. Between rounds,
  * the thread keeps long polls open to the server and to a few neighbours, the partners (polls.c).
+ * While everything must come from one named holder, and that holder delivers, the thread asks only
+ * that holder.
  */
 #include "p2pdi/peer/discover/seeker.h"
 
@@ -317,11 +319,23 @@ static void start_long_polls(struct seeker *s, int64_t ttls_due_us)
     rounds_queue_missing(r);
 }
 
+/* Is the search needed only for the downloads that are already queued? */
+static bool serves_only_queue_locked(const struct seeker *s)
+{
+    return !s->is_round_due && !s->is_watched && !downloads_is_sync_on(s->queries->downloads);
+}
+
+/* Are the other peers of no use, because one named holder delivers everything? Sets *holder. */
+static bool needs_one_holder_locked(const struct seeker *s, struct addr *holder)
+{
+    return serves_only_queue_locked(s) && downloads_get_named_holder(s->queries->downloads, holder);
+}
+
 /* Are only a few documents wanted, with no other reason to request full indexes? */
 static bool wants_few_documents_locked(const struct seeker *s)
 {
     struct downloads *d = s->queries->downloads;
-    if (s->is_round_due || s->is_watched || downloads_is_sync_on(d))
+    if (!serves_only_queue_locked(s))
         return false;
     return !downloads_queue_growth(d).is_growing && downloads_pending_count(d) <= FEW_DOCUMENTS;
 }
@@ -346,16 +360,35 @@ static void await_few_downloads_locked(struct seeker *s)
 {
     const int64_t now_us = clock_mono_us();
     const int64_t planned_us = downloads_last_enqueue_us(s->queries->downloads);
+    struct addr holder;
 
     lock_assert_held(&s->lock);
     s->last_holder_search_us = DI_MAX(s->last_holder_search_us, planned_us);
-    if (now_us < s->last_holder_search_us + HOLDER_SEARCH_INTERVAL_US) {
+    if (now_us < s->last_holder_search_us + HOLDER_SEARCH_INTERVAL_US ||
+        needs_one_holder_locked(s, &holder)) {
         (void)cond_wait_until(&s->changed, &s->lock, now_us + ROUND_EVERY_US);
         return;
     }
     s->last_holder_search_us = now_us;
     lock_release(&s->lock);
     rounds_find_more_holders(&s->rounds);
+    lock_acquire(&s->lock);
+}
+
+/* Follows the named holder's index, in place of each round and of the other long polls. */
+static void follow_holder_locked(struct seeker *s, const struct addr *holder, int64_t next_round_us)
+{
+    lock_assert_held(&s->lock);
+    if (s->has_polled && clock_mono_us() < next_round_us) {
+        (void)cond_wait_until(&s->changed, &s->lock, next_round_us);
+        return;
+    }
+    s->round_started_at_us = clock_mono_us();
+    s->has_polled = true;
+    if (s->poll_pause_count > 0)
+        return;
+    lock_release(&s->lock);
+    rounds_follow_holder(&s->rounds, holder);
     lock_acquire(&s->lock);
 }
 
@@ -454,6 +487,7 @@ static void run_next_step_locked(struct seeker *s)
 {
     const int64_t next_round_us = next_round_us_locked(s);
     const int64_t ttls_due_us = s->is_watched ? s->rounds.ttls_due_us : INT64_MAX;
+    struct addr holder;
 
     if (is_idle_locked(s))
         await_work_locked(s);
@@ -461,6 +495,8 @@ static void run_next_step_locked(struct seeker *s)
         renew_ttls_locked(s);
     else if (is_small_job_in_progress_locked(s))
         await_few_downloads_locked(s);
+    else if (needs_one_holder_locked(s, &holder))
+        follow_holder_locked(s, &holder, next_round_us);
     else if (s->is_round_due || clock_mono_us() >= next_round_us)
         run_round_locked(s);
     else if (should_pause_polls_locked(s))

@@ -466,6 +466,19 @@ bool downloads_are_in_progress(struct downloads *d, size_t max_count)
     return !needs_search && wanted <= max_count && (in_progress >= wanted || is_new);
 }
 
+bool downloads_get_named_holder(struct downloads *d, struct addr *holder)
+{
+    bool is_named = true;
+    struct pool *pool = NULL;
+    *holder = (struct addr){0};
+    lock_acquire(&d->lock);
+    DL_FOREACH (d->pools, pool)
+        if (!sched_get_named_holder(pool->sched, clock_mono_us(), holder))
+            is_named = false;
+    lock_release(&d->lock);
+    return is_named && holder->port != 0;
+}
+
 bool downloads_begin_search(struct downloads *d)
 {
     bool has_new = false;

@@ -75,3 +75,23 @@ void sched_list_queue(const struct sched *s, int64_t now_us, struct sched_queue_
         if (!d->is_dropped && d->promoted_prev == NULL)
             *out++ = describe_doc(s, d, now_us);
 }
+
+bool sched_get_named_holder(const struct sched *s, int64_t now_us, struct addr *holder)
+{
+    int64_t silent_us = 0;
+
+    if (sched_has_exhausted(s) || s->parked_count > 0)
+        return false;
+    for (const struct wanted_doc *d = s->docs; d != NULL; d = d->hh.next) {
+        if (d->is_dropped)
+            continue;
+        if (holder->port == 0)
+            *holder = d->options.only_holder;
+        if (holder->port == 0 || !addr_equal(holder, &d->options.only_holder))
+            return false;
+    }
+
+    const struct holder *h = plan_find_holder(s, holder);
+
+    return h == NULL || holder_wait_reason(s, h, now_us, &silent_us) != SCHED_WAIT_SILENT;
+}
