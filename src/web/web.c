@@ -30,8 +30,8 @@
 
 /*
  * Rate limiting: each address has a time allowance that refills as time passes. Each request is
- * charged its processing time plus REQUEST_COST_US. Addresses with the same hash share an
- * allowance.
+ * charged its processing time (see lane_clock_us) plus REQUEST_COST_US. Addresses with the same
+ * hash share an allowance.
  */
 #define ALLOWANCE_BUCKETS 256
 #define ALLOWANCE_US (3 * CLOCK_US_PER_S)
@@ -171,6 +171,15 @@ static void render_and_respond(struct render_thread *t, const struct page_job *j
     buf_fini(&result.page);
 }
 
+/*
+ * Reads the clock by which a lane's requests are charged. A visitor is not responsible for a slow
+ * peer, so the lane that waits for peers counts only processor time.
+ */
+static int64_t lane_clock_us(const struct render_thread *t)
+{
+    return t->renderer.queries_peers ? clock_thread_cpu_us() : clock_mono_us();
+}
+
 static void render_thread_main(void *arg)
 {
     struct render_thread *t = arg;
@@ -185,9 +194,9 @@ static void render_thread_main(void *arg)
             l->queue_len--;
             l->busy_count++;
             lock_release(&w->lock);
-            int64_t began_us = clock_mono_us();
+            int64_t began_us = lane_clock_us(t);
             render_and_respond(t, job);
-            int64_t now_us = clock_mono_us(), took_us = now_us - began_us;
+            int64_t now_us = clock_mono_us(), took_us = lane_clock_us(t) - began_us;
             lock_acquire(&w->lock);
             *find_allowance_locked(w, &job->remote, now_us) += DI_MIN(took_us, CHARGE_MAX_US);
             l->busy_count--;

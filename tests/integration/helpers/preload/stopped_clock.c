@@ -36,7 +36,8 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
         (void)timespec_get(tp, TIME_UTC);
         return 0;
     }
-    const int64_t us = *now_us;
+    /* A thread uses no processor time while the test advances the clock. */
+    const int64_t us = clock_id == CLOCK_THREAD_CPUTIME_ID ? 0 : *now_us;
     *tp = (struct timespec){.tv_sec = us / US_PER_S, .tv_nsec = us % US_PER_S * 1000};
     return 0;
 }
