@@ -26,7 +26,7 @@ struct rfc_listing {
         enum rfc_status status;
         enum pattern_grade title_match;
         enum rfc_standing standing;
-        bool is_local;
+        bool is_local, has_title;
     } * entries;
     size_t count, local_count;
     size_t undescribed_count; /* RFCs of other peers whose year and status are unknown */
@@ -246,10 +246,12 @@ static void put_number_links(struct buf *out, const struct rfc_listing *s)
 static void put_status_and_year_links(struct buf *out, const struct rfc_listing *s)
 {
     size_t by_status[RFC_STATUS_COUNT] = {0}, dated = 0;
-    bool has_year[YEAR_COUNT] = {0}, has_status = false;
+    bool has_year[YEAR_COUNT] = {0}, has_status = false, are_counts_whole = true;
     for (const struct listing_entry *b = s->entries; b != NULL && b < s->entries + s->count; b++) {
         if (b->is_local || b->year != 0) /* otherwise its holder was not asked */
             by_status[b->status % RFC_STATUS_COUNT]++;
+        else
+            are_counts_whole = false;
         has_status |= b->status != RFC_STATUS_UNKNOWN;
         if (b->year - YEAR_FIRST < YEAR_COUNT) {
             has_year[b->year - YEAR_FIRST] = true;
@@ -265,8 +267,10 @@ static void put_status_and_year_links(struct buf *out, const struct rfc_listing 
             html_printf(out, "<li>");
             begin_list_link(
                 out, &(struct page_request){.first_rfc = 1, .has_status = true, .status = status});
-            html_printf(out, "\">%s <span class=\"number\">%zu</span></a></li>\n",
-                        rfc_status_text(status), by_status[status]);
+            html_printf(out, "\">%s", rfc_status_text(status));
+            if (are_counts_whole)
+                html_printf(out, " <span class=\"number\">%zu</span>", by_status[status]);
+            html_printf(out, "</a></li>\n");
         }
         html_printf(out, "</ul>\n");
     }
@@ -411,18 +415,51 @@ static void put_list(struct buf *out, const struct page_request *v,
     site_end(out, &page);
 }
 
+struct title_filter {
+    struct slice words;
+    struct listing_entry *next; /* cards arrive in the order of the entries */
+};
+
+static void match_title(struct listing_entry *b, struct slice words, const char *title)
+{
+    b->title_match = pattern_matches(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
+                                                           : PATTERN_GRADES;
+    b->has_title = title[0] != '\0';
+}
+
+static bool match_card_title(void *arg, const struct card_brief *card)
+{
+    struct title_filter *f = arg;
+    while (f->next->rfc < card->rfc)
+        f->next++;
+    match_title(f->next, f->words, card->title);
+    return true;
+}
+
+/* Matches the titles on the local cards in one query, which is much faster than find_title. */
+static void match_card_titles(struct rfc_listing *s, struct lookup *lookup, struct slice words)
+{
+    struct number_set rfcs = {0};
+    for (size_t i = 0; i < s->count; i++)
+        (void)number_set_add(&rfcs, s->entries[i].rfc);
+    (void)!lookup_cards(lookup, &rfcs, match_card_title, &(struct title_filter){words, s->entries});
+    number_set_fini(&rfcs);
+}
+
 /* Keeps only the RFCs whose titles best match `words`, as `p2pdi ls` does on a terminal. */
 static void filter_by_title(struct rfc_listing *s, const struct render_context *source,
                             struct slice words)
 {
     size_t by_grade[PATTERN_GRADES + 1] = {0}, kept = 0;
     enum pattern_grade best = PATTERN_GRADES;
+    match_card_titles(s, source->lookup, words);
     for (size_t i = 0; i < s->count; i++) {
         struct listing_entry *b = &s->entries[i];
         char title[RFC_TITLE_SIZE];
-        find_title(source, b->rfc, title);
-        b->title_match = pattern_matches(words, b->rfc, title) ? pattern_grade(words, b->rfc, title)
-                                                               : PATTERN_GRADES;
+        if (!b->has_title) {
+            find_title(source, b->rfc, title);
+            match_title(b, words, title);
+        }
         by_grade[b->title_match]++;
         if (b->title_match < best)
             best = b->title_match;
