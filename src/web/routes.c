@@ -175,7 +175,7 @@ static enum di_err write_search_or_series_page(const struct page_request *v,
 {
     const struct search_query *q = &v->search.query;
     const bool is_series =
-        q->series != RFC_SERIES_NONE && q->typed_text[q->series_span.len] == '\0';
+        q->series != RFC_SERIES_NONE && slice_trim(slice_of(q->typed_text)).n == q->series_span.len;
     const enum di_err err = is_series ? series_page(v, source, out) : DI_NOT_FOUND;
     return err == DI_NOT_FOUND ? search_page(v, source, out) : err;
 }

@@ -83,6 +83,10 @@ has_not page Unchecked
 shows "$a/search?q=bcp+14" 'href="read/8602"'
 has page '<h1>BCP 14</h1>' '>Grit</a>' 'tag obsolete'
 has_not page read/8601
+for spaced in BCP+14+ +BCP+14; do
+    shows "$a/search?q=$spaced" 'href="read/8602"'
+    has page '<h1>BCP 14</h1>'
+done
 shows "$a/search?q=bcp+14&current=1" 'href="read/8602"'
 has_not page read/8605
 cp -r a.rfcs alone.rfcs
