@@ -120,11 +120,19 @@ library=fresh
 ask search bird20 -n 1
 has command.err '(RFC 20 has been updated by later RFCs)'
 
-# A checklist names its updates, and the sections that these name. Scripts get only the list.
+# A checklist begins with its updates or replacements, unless it is empty. Standard error also names the sections.
 library=fresh
+for row in '10 > RFC 10 is obsolete. In force in its place: RFC 60' '20 > RFC 20 is updated by RFC 60' '30 ## 30#1 Rings'; do
+    ask read "${row%% *}" --requirements -q
+    [[ $(sed -n 1,2p command.log) == "${row#* }" && $(grep -c '^- \[' command.log) == 1 ]] || fail "$row: $(cat command.log)"
+done
+mkdir lax.rfcs
+sed s/MUST/must/ fresh.rfcs/rfc20.txt >lax.rfcs/rfc20.txt
+cp fresh.rfcs/rfc-index.txt lax.rfcs
+expect 0 lax read 20 --requirements --share lax.rfcs --rs "$rs"
+[[ ! -s lax.log ]] || fail 'an empty checklist has a notice'
 ask read 20 --requirements
 has command.err '20#1: 60#1'
-has_not command.log 60
 ask read 20 --requirements --json
 has command.log '"updated_by":[60]'
 echo 'A draft MUST fly.' >draft.txt

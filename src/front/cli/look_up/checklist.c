@@ -17,15 +17,29 @@ struct checklist {
     bool is_unchecked;
 };
 
+/* Begins the checklist with the RFC's updates or replacements, since it may be saved and passed on. */
+static void add_standing_notice(struct checklist *c, uint32_t rfc)
+{
+    if (rfc_notes_standing(c->notes) < RFC_STANDING_UPDATED)
+        return;
+    buf_append_str(&c->out, "> ");
+    rfc_notes_standing_text(&c->out, rfc, c->notes);
+}
+
 static void add_requirement(void *arg, const struct rfc_requirement *r)
 {
     struct checklist *c = arg;
 
     if (!c->events->json) {
-        if (r->section != NULL && r->section != c->last_section) {
-            buf_append_str(&c->out, c->out.len > 0 ? "\n" : "");
+        const bool is_first = c->out.len == 0;
+        const bool has_heading = r->section != NULL && r->section != c->last_section;
+
+        if (is_first)
+            add_standing_notice(c, r->rfc);
+        if ((is_first || has_heading) && c->out.len > 0)
+            buf_append_char(&c->out, '\n');
+        if (has_heading)
             rfc_requirement_markdown_heading(&c->out, r);
-        }
         c->last_section = r->section;
         rfc_requirement_markdown(&c->out, r);
         return;
