@@ -1,0 +1,36 @@
+#!/bin/bash
+# info marks the references that are obsolete, also through a peer, and leaves its JSON as it is.
+# shellcheck source=tests/integration/helpers/lib.sh
+. "$(dirname "$0")/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/lib_web.sh
+. "$(dirname "$0")/../helpers/lib_web.sh"
+export XDG_STATE_HOME=$work/home XDG_CONFIG_HOME=$work/home
+
+cite() { printf '   [RFC%s]    Bird, A., "Seeds", RFC %s, June 2001.\n\n' "$1" "$1"; }
+for rfc in {101..120}; do
+    memo a.rfcs "$rfc" Lofts '' < <(printf '2.  Normative References\n\n' && cite 10 && cite 30 &&
+        printf '3.  Informative References\n\n' && cite 20)
+done
+memo a.rfcs 121 Lofts '' < <(printf '2.  Normative References\n\n' && for rfc in {10..60}; do cite "$rfc"; done)
+{
+    printf '%s\n\n' '(CREATED ON: 01/02/2020.)'
+    printf '00%s Seeds. A. Bird. June 2001. (Format: TXT) %s (Status: INFORMATIONAL) (DOI: x)\n\n' \
+        10 '(Obsoleted by RFC0040)' 20 '(Obsoleted by RFC0040)' 30 '(Updated by RFC0040)' 40 '(Obsoletes RFC0010, RFC0020)'
+} >a.rfcs/rfc-index.txt
+start_rs rs
+expect 0 own info 101-120 --share a.rfcs --rs "$rs"
+expect 0 long info 121 --share a.rfcs --rs "$rs"
+has long.log 'Normative     51 RFCs (2 obsolete); the newest are 41,'
+expect 0 json info 101 --json --share a.rfcs --rs "$rs"
+has json.log '"normative":[10,30]'
+
+start_peer a
+offer a 21
+indexed "$at"
+mkdir empty
+expect 0 far info 101-120 --share empty --rs "$rs"
+for name in own far; do
+    for row in 'Normative     10 (obsolete), 30' 'Informative   20 (obsolete)'; do
+        [[ $(grep -cxF "$row" $name.log) == 20 ]] || fail "$name: not every RFC has '$row': $(cat $name.log)"
+    done
+done
