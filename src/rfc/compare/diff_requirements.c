@@ -101,13 +101,23 @@ struct rule_collector {
     const struct diff_text *text;
 };
 
+/* Gives all items of a requirement's list the same bullet, since the style differs between RFCs. */
+static void unify_bullets(char *text, const struct rfc_requirement *found)
+{
+    for (size_t i = 0; i < found->item_count; i++) {
+        char *marker = text + found->items[i].offset;
+
+        if ((*marker == 'o' || *marker == '-' || *marker == '+') && marker[1] == ' ')
+            *marker = '*';
+    }
+}
+
 static void add_rule(void *arg, const struct rfc_requirement *found)
 {
     const struct rule_collector *reader = arg;
     struct diff *d = reader->d;
     struct diff_rule r = {diff_part_for_section(reader->text, found->section), .surplus_copies = 1,
-                          .is_old = reader->text == d->texts,
-                          .hash = diff_hash(0, slice_of(found->text))};
+                          .is_old = reader->text == d->texts};
 
     if (d->rule_count == DIFF_RULES_MAX) {
         d->work_left = 0;
@@ -118,6 +128,8 @@ static void add_rule(void *arg, const struct rfc_requirement *found)
         d->err = DI_NOMEM;
         return;
     }
+    unify_bullets(r.text, found);
+    r.hash = diff_hash(0, slice_of(r.text));
     index_rule_words(&r);
     if (r.part->rule_count++ == 0)
         r.part->first_rule = d->rule_count;

@@ -99,7 +99,7 @@ static const char *skip_word_prefix(const char *p, const char *end, bool is_marg
 {
     for (; p < end; p++) {
         const bool is_bullet =
-            end - p > 2 && strchr("o*-", *p) != NULL && memcmp(p + 1, "  ", 2) == 0;
+            end - p > 2 && strchr("o*-+", *p) != NULL && memcmp(p + 1, "  ", 2) == 0;
 
         if (*p != ' ' && *p != '\n' && !(is_margin && (*p == '|' || is_bullet)))
             break;

@@ -94,6 +94,12 @@ TEST(words_and_requirements_are_marked)
          "Requirements: 1 removed, 1 unchanged.\n"},
         {"| ring   | leg |", "| ring | leg   |", "changed: diagram alignment only\n"},
         {WASH, "Keepers SHALL wash every perch weekly.", "Requirements: 1 reworded.\n"},
+        {"Keepers MUST wash:\n\n   -  each perch\n\n   -  each bowl",
+         "Keepers MUST wash:\n\n   *  each perch\n\n   *  each red bowl",
+         "Keepers MUST wash: * each perch * each {+red+} bowl\n"},
+        {"Keepers MUST wash:\n\n   o  each perch\n\n   " FOOD,
+         "Keepers MUST wash:\n\n   +  each perch\n\n   " RING, "Requirements: 1 unchanged.\n"},
+        {"+  " FOOD, "o  " FOOD, "   same\n"},
         {WASH " Owners MAY sing. ", "Owners MAY sing. " WASH, "Requirements: 2 unchanged.\n"},
     };
 
