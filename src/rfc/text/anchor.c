@@ -48,6 +48,20 @@ static bool name_matches_title(const char *name, const char *title)
     }
 }
 
+/*
+ * Is the anchor a range of top-level sections, such as "8-9"? Only the text can tell that from a
+ * paragraph: "8-2" is the second paragraph of section 8, and "section-8-9" is the ninth.
+ */
+static bool is_chapter_range(const struct rfc_text *t, const char *anchor)
+{
+    struct slice second;
+    uint32_t first = 0, last = 0;
+
+    return text_parse_u32(slice_split(slice_of(anchor), '-', &second), UINT32_MAX, &first) &&
+           text_parse_u32(second, UINT32_MAX, &last) && last > first &&
+           rfc_text_find_section(t, second.p) != NULL;
+}
+
 static const struct rfc_section *find_by_number(const struct rfc_text *t, char *number)
 {
     const struct rfc_section *s = rfc_text_find_section(t, number);
@@ -55,6 +69,15 @@ static const struct rfc_section *find_by_number(const struct rfc_text *t, char *
     /* "A-1" is a section in some old RFCs; otherwise it is the first paragraph of appendix A. */
     number[strcspn(number, "-")] = '\0';
     return s != NULL ? s : rfc_text_find_section(t, number);
+}
+
+/* Compares an id with a typed anchor, which may have the spaces of a label such as [RFC 1274]. */
+static bool id_matches(const char *id, const char *typed)
+{
+    for (; *id != '\0'; id++, typed++)
+        if (text_lower(*id) != text_lower(*typed) && (*id != '-' || *typed != ' '))
+            return false;
+    return *typed == '\0';
 }
 
 /*
@@ -72,7 +95,7 @@ static const struct rfc_anchor *find_by_id(const struct rfc_text *t, const char 
         all->count = 0;
     free(blocks);
     for (size_t i = 0; i < all->count; i++)
-        if (strcasecmp(all->items[i].id, id) == 0)
+        if (id_matches(all->items[i].id, id))
             return &all->items[i];
     return NULL;
 }
@@ -92,6 +115,10 @@ bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
 {
     char number[RFC_SECTION_SIZE];
     const struct rfc_anchor *listed;
+
+    if (is_chapter_range(t, anchor))
+        return false;
+
     const struct rfc_section *s =
         rfc_anchor_parse_number(anchor, number) ? find_by_number(t, number) : NULL;
 
