@@ -160,7 +160,7 @@ static bool can_break_page_before(const struct rfc_line *l, const struct rfc_lin
     return !continues_drawing;
 }
 
-static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
+static void put_one_pre(struct article *a, size_t line, size_t end, size_t indent)
 {
     const struct rfc_line *lines = a->text->lines;
     size_t width = indent;
@@ -186,6 +186,28 @@ static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
         html_printf(a->out, i + 1 < end ? "\n" : "");
     }
     html_printf(a->out, is_tall ? "</span></pre>\n" : "</pre>\n");
+}
+
+static bool begins_figure(const struct article *a, size_t line)
+{
+    size_t count = 0;
+    const struct rfc_anchor *anchors = rfc_anchors_at(&a->anchors, line, &count);
+
+    for (size_t i = 0; i < count; i++)
+        if (rfc_anchor_is_figure(&anchors[i]))
+            return true;
+    return false;
+}
+
+/* Begins a new <pre> at each figure, because a link highlights the whole element of its target. */
+static void put_pre(struct article *a, size_t line, size_t end, size_t indent)
+{
+    for (size_t i = line + 1; i < end; i++)
+        if (begins_figure(a, i)) {
+            put_one_pre(a, line, i, indent);
+            line = i;
+        }
+    put_one_pre(a, line, end, indent);
 }
 
 /* ---- tables ---------------------------------------------------------------------------------- */

@@ -25,6 +25,9 @@
 #define NOTE_LINES_MAX 12 /* of ordinary prose between a drawing and its caption */
 #define XML2RFC_INDENT 3  /* the indentation of xml2rfc's paragraphs */
 
+/* Where a text puts its captions. Many texts have them below figures, but above tables. */
+enum caption_side { CAPTION_UNKNOWN, CAPTION_ABOVE, CAPTION_BELOW };
+
 struct anchor_builder {
     const struct rfc_text *text;
     struct rfc_anchors anchors; /* never reallocated, so `used_ids` can point into it */
@@ -35,7 +38,7 @@ struct anchor_builder {
     unsigned margin;  /* the indentation of ordinary paragraphs */
     size_t free_line; /* the line after the last heading or caption; no figure begins before it */
     size_t list_end;  /* the line after the last entry in a table of figures */
-    bool has_caption_below; /* an earlier caption was below its drawing */
+    enum caption_side figure_side, table_side; /* as the earlier captions have shown */
     enum di_err err;
 };
 
@@ -44,7 +47,7 @@ static int compare_ids(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-/* Adds an anchor, unless its id is taken or too long. */
+/* Adds an anchor, unless its id is taken or too long. HTML allows no space in an id. */
 __attribute__((format(printf, 4, 5))) static void add_anchor(struct anchor_builder *l, size_t line,
                                                              size_t end, const char *format, ...)
 {
@@ -61,6 +64,8 @@ __attribute__((format(printf, 4, 5))) static void add_anchor(struct anchor_build
     va_end(args);
     if (len >= RFC_ID_SIZE)
         return;
+    for (char *space = a->id; (space = strchr(space, ' ')) != NULL;)
+        *space = '-';
 
     char *const *found = (char *const *)tsearch(a->id, &l->used_ids, compare_ids);
 
@@ -233,15 +238,43 @@ static bool ends_with_one_of(const struct rfc_text *t, const struct rfc_block *b
     return last->len > 0 && strchr(chars, last->text[last->len - 1]) != NULL;
 }
 
+/* Is the block a paragraph of the running text, rather than part of a figure? */
+static bool is_running_text(const struct anchor_builder *l, const struct rfc_block *b)
+{
+    return b->kind != RFC_BLOCK_PREFORMATTED && b->indent <= l->margin &&
+           ends_with_one_of(l->text, b, ".:");
+}
+
+/* Could a figure's content follow the caption that ends at line `end` of block b? */
+static bool precedes_content(const struct anchor_builder *l, const struct rfc_block *b, size_t end)
+{
+    const struct rfc_block *next = b + 1;
+
+    if (end < b->end)
+        return true;
+    if (next == l->blocks_end || next->kind == RFC_BLOCK_HEADING)
+        return false;
+
+    const bool is_list_item = next->marker_len > 0 && !next->has_term;
+
+    return !is_list_item && !is_running_text(l, next);
+}
+
 /*
  * Returns the first line of the figure whose caption is at caption..end in block b. A figure may
  * contain paragraphs that are indented or are not sentences, such as a legend, or may consist of
- * them. A short note may precede the caption, too.
+ * them. A short note may precede the caption, too. A caption above its figure stands alone, because
+ * nothing marks the figure's end. Updates *side.
  */
-static size_t find_figure_top(struct anchor_builder *l, const struct rfc_block *b, size_t caption,
-                              size_t end)
+static size_t find_figure_top(const struct anchor_builder *l, const struct rfc_block *b,
+                              size_t caption, size_t end, enum caption_side *side)
 {
-    const bool may_be_above = precedes_drawing(l, b, end);
+    const bool has_content_below = precedes_content(l, b, end);
+
+    if (*side == CAPTION_ABOVE && has_content_below)
+        return caption;
+
+    const bool may_be_above = *side != CAPTION_BELOW && precedes_drawing(l, b, end);
     size_t top = first_free_line(l, b), note_lines = 0;
     bool has_drawing = top < caption;
 
@@ -251,10 +284,9 @@ static size_t find_figure_top(struct anchor_builder *l, const struct rfc_block *
         if (b->kind == RFC_BLOCK_PREFORMATTED) {
             top = first < b->end ? first : top;
             has_drawing = true;
-        } else if (b->indent <= l->margin && ends_with_one_of(l->text, b, ".:")) {
+        } else if (is_running_text(l, b)) {
             note_lines += lines;
-            if (has_drawing || note_lines > NOTE_LINES_MAX ||
-                (may_be_above && !l->has_caption_below))
+            if (has_drawing || note_lines > NOTE_LINES_MAX || may_be_above)
                 break;
         } else if (has_drawing && (lines > 1 || ends_with_one_of(l->text, b, ":"))) {
             break;
@@ -262,7 +294,10 @@ static size_t find_figure_top(struct anchor_builder *l, const struct rfc_block *
             top = first;
         }
     }
-    l->has_caption_below |= has_drawing;
+    if (has_drawing)
+        *side = CAPTION_BELOW;
+    else if (*side == CAPTION_UNKNOWN && top == caption && has_content_below)
+        *side = CAPTION_ABOVE;
     return top;
 }
 
@@ -288,10 +323,11 @@ static void add_caption_anchors(struct anchor_builder *l, const struct rfc_block
             continue;
         }
 
-        const size_t top = find_figure_top(l, b, i, end);
+        const bool is_figure = *line_after_indent(&lines[i]) == 'F';
+        const size_t top =
+            find_figure_top(l, b, i, end, is_figure ? &l->figure_side : &l->table_side);
 
-        add_anchor(l, top, end, "%s-%s", *line_after_indent(&lines[i]) == 'F' ? "figure" : "table",
-                   number);
+        add_anchor(l, top, end, "%s-%s", is_figure ? "figure" : "table", number);
         join_lines(l->text, i, end, title, sizeof(title));
         if (*rest == ':')
             add_name_anchor(l, top, end, title + strcspn(title, ":"));
@@ -486,4 +522,9 @@ const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t li
     for (*count = 0; first + *count < all->count && all->items[first + *count].line == line;)
         ++*count;
     return all->items + first;
+}
+
+bool rfc_anchor_is_figure(const struct rfc_anchor *a)
+{
+    return scan_word(a->id, "figure-|table-") > 0;
 }

@@ -30,10 +30,11 @@ struct link_scanner {
     struct rfc_text *text;
     const struct rfc_reference **references_by_label;
     size_t links_cap, line, cancel_check_count;
-    enum di_err err;                        /* the first error, which stops the scan */
-    const char *paragraph_start;            /* the beginning of the current paragraph */
-    struct citation_target last_citation;   /* last_citation.end is NULL if there is none */
-    const char *pending_citation;           /* after "Section 4 of": where the citation begins */
+    enum di_err err;                      /* the first error, which stops the scan */
+    const char *paragraph_start;          /* the beginning of the current paragraph */
+    struct citation_target last_citation; /* last_citation.end is NULL if there is none */
+    const char *pending_citation;         /* after "Section 4 of": where the citation begins */
+    const char *after_used_citation;      /* the word after the last citation that had a section */
     char pending_section[RFC_SECTION_SIZE]; /* target section of the link at `pending_citation` */
     struct rfc_anchors figure_anchors;      /* the anchors of figures and tables, sorted by id */
     const char *figure_word; /* "figure" or "table" while parsing such a link; otherwise NULL */
@@ -170,7 +171,13 @@ static void add_citation_link(struct link_scanner *f, const char *from,
     struct rfc_link link = {.rfc = c->rfc, .reference = c->reference};
     const char *first = *from == ',' ? skip_spaces(from + 1) : from;
 
-    f->last_citation = *c;
+    /* In "Section 6 of RFC 9110 [HTTP] (Section 2)", both citations already have their section. */
+    if (from == f->pending_citation || from == f->after_used_citation) {
+        f->after_used_citation = skip_spaces(c->end);
+        f->last_citation.end = NULL;
+    } else {
+        f->last_citation = *c;
+    }
     if (c->rfc != 0 && c->rfc == f->text->rfc)
         return;
     if (c->rfc == 0)
@@ -261,6 +268,11 @@ static enum section_owner read_section_owner(struct link_scanner *f, const char 
                                              struct citation_target *out)
 {
     const char *words = skip_title(skip_item_suffix(s));
+    const char *next_row = words + strspn(words, " |"); /* a table's cell may continue there */
+
+    if (scan_word(next_row, "of RFC|of [") > 0)
+        words = next_row;
+
     size_t n = scan_word(words, "of |in |within |from ");
     bool is_of = n > 0 && text_lower(*words) == 'o', quoted = false;
 
@@ -448,42 +460,6 @@ static const char *add_section_list_links(struct link_scanner *f, const char *s,
 
 /* ---- paragraphs ------------------------------------------------------------------------------ */
 
-#define SCAN_BLOCK_BYTES                                                                           \
-    16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
-
-static inline uint8_t starts_with_letters(const char *s, char a, char b, char c)
-{
-    return (uint8_t)(((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) &
-                     ((char)(s[2] | 0x20) == c));
-}
-
-static inline uint8_t may_start_link(const char *s)
-{
-    return (uint8_t)((*s == '[') | starts_with_letters(s, 'r', 'f', 'c') |
-                     starts_with_letters(s, 's', 'e', 'c') | starts_with_letters(s, 'a', 'p', 'p') |
-                     starts_with_letters(s, 'c', 'h', 'a') | starts_with_letters(s, 'f', 'i', 'g') |
-                     starts_with_letters(s, 't', 'a', 'b'));
-}
-
-/*
- * Returns the next position where a link may begin, or `end`. This is a hot loop: it runs over
- * every byte of the RFC.
- */
-static const char *next_link_start(const char *s, const char *end)
-{
-    for (; end - s > SCAN_BLOCK_BYTES; s += SCAN_BLOCK_BYTES) {
-        uint8_t any = 0;
-
-        for (size_t i = 0; i < SCAN_BLOCK_BYTES; i++)
-            any |= may_start_link(s + i);
-        if (any)
-            break;
-    }
-    while (end - s >= 2 && !may_start_link(s))
-        s++;
-    return end - s >= 2 ? s : end; /* a link is at least two bytes long */
-}
-
 static void scan_paragraph_links(struct link_scanner *f, const char *s)
 {
     const char *end = s + strlen(s);
@@ -492,7 +468,7 @@ static void scan_paragraph_links(struct link_scanner *f, const char *s)
 
     f->paragraph_start = s;
     f->last_citation.end = NULL;
-    while ((s = next_link_start(s, end)) < end && can_continue_scan(f)) {
+    while ((s = scan_link_start(s, end)) < end && can_continue_scan(f)) {
         if (*s != '[' && s > f->paragraph_start && (is_alnum(s[-1]) || s[-1] == '/')) {
             s++;
         } else if (read_citation(f, s, &c)) {
@@ -588,7 +564,7 @@ enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchor
     enum di_err err = figures.items != NULL ? DI_OK : DI_NOMEM;
 
     for (size_t i = 0; i < all->count && err == DI_OK; i++)
-        if (scan_word(all->items[i].id, "figure-|table-") > 0)
+        if (rfc_anchor_is_figure(&all->items[i]))
             figures.items[figures.count++] = all->items[i];
     if (figures.count > 0) {
         qsort(figures.items, figures.count, sizeof(*figures.items), compare_anchors);

@@ -129,3 +129,36 @@ bool is_toc_entry(const struct rfc_line *l)
     return scan_word(page - 3, "...|.. | ..|. .| . ") > 0 ||
            (text_is_digit(*page) && scan_word(page - 3, "   |.  ") > 0);
 }
+
+#define SCAN_BLOCK_BYTES                                                                           \
+    16 /* bytes per step; compilers vectorise a branchless loop of fixed length */
+
+static inline uint8_t starts_with_letters(const char *s, char a, char b, char c)
+{
+    return (uint8_t)(((char)(s[0] | 0x20) == a) & ((char)(s[1] | 0x20) == b) &
+                     ((char)(s[2] | 0x20) == c));
+}
+
+static inline uint8_t may_start_link(const char *s)
+{
+    return (uint8_t)((*s == '[') | starts_with_letters(s, 'r', 'f', 'c') |
+                     starts_with_letters(s, 's', 'e', 'c') | starts_with_letters(s, 'a', 'p', 'p') |
+                     starts_with_letters(s, 'c', 'h', 'a') | starts_with_letters(s, 'f', 'i', 'g') |
+                     starts_with_letters(s, 't', 'a', 'b'));
+}
+
+/* This is a hot loop: it runs over every byte of the RFC. */
+const char *scan_link_start(const char *s, const char *end)
+{
+    for (; end - s > SCAN_BLOCK_BYTES; s += SCAN_BLOCK_BYTES) {
+        uint8_t any = 0;
+
+        for (size_t i = 0; i < SCAN_BLOCK_BYTES; i++)
+            any |= may_start_link(s + i);
+        if (any)
+            break;
+    }
+    while (end - s >= 2 && !may_start_link(s))
+        s++;
+    return end - s >= 2 ? s : end; /* a link is at least two bytes long */
+}

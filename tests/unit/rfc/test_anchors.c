@@ -97,6 +97,53 @@ TEST(a_figure_begins_at_its_drawing_despite_notes_and_legends)
           places, COUNT(places));
 }
 
+TEST(a_caption_above_its_table_does_not_take_the_previous_table)
+{
+    static const struct place places[] = {
+        {"figure-1", "+---", "Figure 1"},  {"table-1", "Table 1", "Table 1"},
+        {"table-2", "Table 2", "Table 2"}, {"table-3", "Table 3", "Table 3"},
+        {"figure-2", "+---", "Figure 2"},
+    };
+
+    check("Top\n\n1.  One" WORDS DRAWING "          Figure 1: Below" WORDS
+          "          Table 1: Above\n\n" DRAWING "          Table 2: Next\n\n" DRAWING WORDS
+          "          Table 3: After a Note\n\n" DRAWING WORDS DRAWING
+          "          Figure 2: Below" WORDS,
+          places, COUNT(places));
+}
+
+TEST(a_caption_below_its_figure_keeps_it_when_another_figure_follows)
+{
+    static const struct place places[] = {
+        {"figure-1", "Figure 1", NULL},
+        {"figure-2", "+---", "Figure 2"},
+        {"figure-3", "GET /", "Figure 3"},
+        {"figure-4", "+---", "Figure 4"},
+    };
+
+    check("Top\n\n1.  One" WORDS "   Figure 1: Only in the PDF\n\n"
+          "   (1) The first item of a list is here, and it goes on for more than a\n"
+          "       line, as do most of them; and\n\n2.  Two" WORDS DRAWING
+          "          Figure 2: A Widget\n\n" DRAWING "3.  Three" WORDS
+          "   GET /widgets/1\n\n          Figure 3: Only Text\n\n" DRAWING
+          "          Figure 4: Next\n",
+          places, COUNT(places));
+}
+
+TEST(an_id_has_no_space_but_is_found_with_one)
+{
+    static const char text[] = "Top\n\n1.  One" WORDS "2.  References\n\n"
+                               "   [RFC 40]   Bird, A., \"Seeds\", RFC 40, June 2001.\n";
+    static const struct place places[] = {
+        {"ref-RFC-40", "Seeds", NULL}, {"RFC-40", "Seeds", NULL}, {"ref-RFC 40", NULL, NULL}};
+    struct rfc_text *t = NULL;
+
+    check(text, places, COUNT(places));
+    assert_int_equal(rfc_text_new(100, slice_of(text), &t), DI_OK);
+    assert_ptr_equal(rfc_anchor_find(t, "ref-RFC 40"), rfc_text_find_section(t, "2"));
+    rfc_text_free(t);
+}
+
 TEST(a_line_in_a_table_of_figures_is_not_a_caption)
 {
     static const char *const tables[] = {

@@ -216,6 +216,14 @@ TEXT_TEST(links_lead_to_documents_and_sections)
         {"reference \"RFC 5\"; see Section 1", "RFC 5>5#;Section 1>0#1;"},
         {"Section 1 in [LOFT:5], Section 1 within [HTTP]", "Section 1>200#1;[HTTP]>200#1;"},
         {"Section 1 in the Loft Rules; [Other], Section 1", ""},
+        {"[HTTP] (Section 1)", "[HTTP]>200#;Section 1>200#1;"},
+        {"Section 6 of [HTTP] (Section 1)", "Section 6>200#6;[HTTP]>200#6;Section 1>0#1;"},
+        {"Section 6 of RFC 200 [HTTP] (Section 1)",
+         "Section 6>200#6;RFC 200>200#6;[HTTP]>200#;Section 1>0#1;"},
+        {"Section 6 of RFC 5 and [HTTP], Section 1",
+         "Section 6>5#6;RFC 5>5#6;[HTTP]>200#;Section 1>200#1;"},
+        {"| old | [HTTP], Section 1 |\n   |     | of RFC 100 |", "[HTTP]>200#;Section 1>0#1;"},
+        {"| size | Section 1 |\n   | of rings | |", "Section 1>0#1;"},
         {"Section 1.e; Section 1(a) of [HTTP]", "Section 1>0#1;Section 1>200#1;[HTTP]>200#1;"},
     };
     char text[1024];

@@ -20,7 +20,8 @@ bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE]);
 const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor);
 /*
  * Copies the section that rfc_anchor_find finds. For a figure, table, page or reference, the copy
- * spans only the lines of that target. Returns false if the text has no such anchor.
+ * spans only the lines of that target. Returns false if the text has no such anchor, or if
+ * the anchor is a range of its top-level sections, such as "8-9".
  */
 bool rfc_anchor_find_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out);
 
@@ -62,6 +63,8 @@ bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
  * number and "name-..." anchors come first.
  */
 const struct rfc_anchor *rfc_anchors_at(const struct rfc_anchors *all, size_t line, size_t *count);
+/* Is the anchor the number of a figure or table, such as "figure-3"? */
+bool rfc_anchor_is_figure(const struct rfc_anchor *a);
 /*
  * Writes the "name-..." anchor for a title, assuming that no earlier title uses it. The result may
  * be "".

@@ -46,6 +46,8 @@ size_t scan_rfc(const char *s, uint32_t *rfc);
  * match.
  */
 size_t scan_section(const char *s, char out[RFC_SECTION_SIZE]);
+/* Returns the next position where a citation, section or figure may be named, or `end`. */
+const char *scan_link_start(const char *s, const char *end);
 /* Joins lines into one, separated by single spaces. Truncates the result to fit. */
 void join_lines(const struct rfc_text *t, size_t line, size_t end, char *out, size_t size);
 bool is_references_title(const char *title);
