@@ -10,6 +10,7 @@
 
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/lookup.h"
+#include "p2pdi/lookup/lookup_cache.h"
 
 #define INFO_TEXT_MAX ((size_t)16 << 20) /* maximum bytes parsed for sections and references */
 
@@ -71,6 +72,7 @@ struct lookup {
     struct briefs peer_briefs;                            /* received for expected standings */
     struct stored_text *texts;                            /* downloaded ahead of their use */
     size_t text_count, text_cap;
+    struct lookup_cache *cache; /* may be NULL */
 
     struct lookup_gap_flags *gap_flags;        /* collects the gaps of the current result */
     struct lookup_gap_flags ignored_gap_flags; /* used when the caller does not collect gaps */
@@ -205,10 +207,27 @@ bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc);
  * Downloads a text, trying one holder after another until the deadline. All offers must be for the
  * same RFC. If they differ, the edition is chosen as for a download (rfc/metadata/verdict.h). The
  * appended bytes match the SHA-256 of their offer. DI_NOT_FOUND: no peer offers a valid text that
- * the signed list allows. Other errors come from the last holder tried. Any thread.
+ * the signed list allows. Other errors come from the last holder tried. An edition that is in
+ * `cache`, which may be NULL, is not downloaded again. Any thread.
  */
-enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_row *offers,
-                              size_t count, int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+enum di_err remote_text_fetch(struct oneshot *client, struct lookup_cache *cache,
+                              const struct wire_index_row *offers, size_t count,
+                              int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+
+/* ---- lookup_cache.c, cached_comparisons.c ------------------------------------------------------ */
+
+/* Copies an entry into the empty `out`. Returns false if there is none, or if `cache` is NULL. */
+bool lookup_cache_get(struct lookup_cache *cache, const struct sha256 *key, struct buf *out);
+/* Stores a copy of `value`, unless `cache` is NULL or has no room, or `value` has an error. */
+void lookup_cache_put(struct lookup_cache *cache, const struct sha256 *key,
+                      const struct buf *value);
+/* Like rfc_findings_add for doc->notes, which must have no findings, but uses the cache. */
+enum di_err lookup_add_findings(struct lookup *c, struct lookup_rfc *doc, unsigned kinds,
+                                rfc_read_fn *read, void *arg) DI_MUST_CHECK;
+/* Like rfc_diff_make for doc->diff, but uses the cache. */
+enum di_err lookup_make_diff(struct lookup *c, struct lookup_rfc *doc,
+                             const struct rfc_relatives *replacers, rfc_read_fn *read, void *arg)
+    DI_MUST_CHECK;
 
 /* ---- lookup_metadata.c, lookup_authors.c ------------------------------------------------------ */
 

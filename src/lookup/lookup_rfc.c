@@ -202,10 +202,10 @@ static enum di_err download_updating_rfcs(struct later_texts *f, const struct rf
     return lookup_prefetch_texts(f->lookup, &wanted, &f->missing_updaters);
 }
 
-static void expect_later_texts(struct lookup *c, const struct rfc_relatives *later)
+static void expect_later_texts(struct lookup *c, const uint32_t *rfcs, size_t count)
 {
-    if (later->count > 1)
-        lookup_expect(c, LOOKUP_EXPECT_TEXT, later->rfcs, later->count);
+    if (count > 1)
+        lookup_expect(c, LOOKUP_EXPECT_TEXT, rfcs, count);
 }
 
 static enum di_err read_later_text(void *arg, uint32_t rfc, struct buf *out)
@@ -243,10 +243,11 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
     if (doc->shown_text == NULL || doc->shown_text->section_count == 0)
         return DI_OK;
     if (kinds & RFC_FINDING_SUCCESSOR)
-        expect_later_texts(c, &doc->notes.current_replacements);
+        expect_later_texts(c, doc->notes.current_replacements.rfcs,
+                           doc->notes.current_replacements.count);
     enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updating_rfcs(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
-        err = rfc_findings_add(&doc->notes, doc->shown_text, kinds, read_later_text, &f);
+        err = lookup_add_findings(c, doc, kinds, read_later_text, &f);
     return err;
 }
 
@@ -303,16 +304,22 @@ static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
     const struct rfc_relatives *later =
         named.rfcs[0] != 0 ? &named : &doc->notes.current_replacements;
     struct rfc_relatives replacers = {0};
+    struct number_set texts = {0};
     if (doc->shown_text == NULL)
         return DI_OK;
-    expect_later_texts(c, later);
     lookup_expect(c, LOOKUP_EXPECT_NOTES, later->rfcs, later->count);
     enum di_err err = doc->notes.current_replacements.count > 0
                           ? find_direct_successors(c, doc->rfc, &replacers)
                           : DI_OK;
+    add_relatives(&texts, later);
+    /* An overview also quotes the lists of changes of the direct successors. */
+    if (named.rfcs[0] == 0 && doc->diff_request.anchor[0] == '\0')
+        add_relatives(&texts, &replacers);
+    expect_later_texts(c, texts.numbers, texts.count);
+    number_set_fini(&texts);
     if (err == DI_OK)
-        err = rfc_diff_make(&doc->diff_request, doc->shown_text, &doc->notes, &replacers,
-                            read_later_text, &(struct later_texts){.lookup = c}, &doc->diff);
+        err = lookup_make_diff(c, doc, &replacers, read_later_text,
+                               &(struct later_texts){.lookup = c});
     for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
         if (draft_text(later->rfcs[i]) == NULL)
             err = add_diff_standing(c, later->rfcs[i], &doc->diff);

@@ -104,8 +104,9 @@ static void download_text(void *arg, size_t i)
     const int64_t time_us = timeout_scaled(is_for_web_page ? WAIT_PAGE_TEXT : WAIT_FILE);
     (void)i;
     do
-        l->text_errs[0] = remote_text_fetch(l->round.client, l->offers, l->offer_counts[0],
-                                            clock_mono_us() + time_us, l->texts);
+        l->text_errs[0] =
+            remote_text_fetch(l->round.client, l->lookup->cache, l->offers, l->offer_counts[0],
+                              clock_mono_us() + time_us, l->texts);
     while (!is_for_web_page && wait_to_retry(l, l->text_errs[0]));
 }
 
@@ -227,8 +228,8 @@ static void download_text_stripe(void *arg, size_t first)
     for (size_t i = first; i < l->rfc_count; i += PARALLEL_TEXTS) {
         /* Wait for a stalled holder only once. Optional texts have a common deadline instead. */
         if (err != DI_TIMEOUT || l->is_optional)
-            err = remote_text_fetch(l->round.client, l->offers + i * l->lookup->peer_count,
-                                    l->offer_counts[i],
+            err = remote_text_fetch(l->round.client, l->lookup->cache,
+                                    l->offers + i * l->lookup->peer_count, l->offer_counts[i],
                                     clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
         l->text_errs[i] = err;
     }

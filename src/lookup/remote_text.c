@@ -45,8 +45,24 @@ static enum di_err try_holders(struct oneshot *client, uint32_t rfc,
     return err;
 }
 
-enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_row *offers,
-                              size_t count, int64_t deadline_us, struct buf *out)
+/* The cache has other entries than texts, so a cached text is checked like a downloaded one. */
+static enum di_err get_edition(struct oneshot *client, struct lookup_cache *cache, uint32_t rfc,
+                               const struct edition_candidate *c, int64_t deadline_us,
+                               struct buf *out)
+{
+    buf_init(out, (size_t)c->size_bytes);
+    if (lookup_cache_get(cache, &c->sha256, out) && candidate_has_text(c, buf_slice(out)))
+        return DI_OK;
+    buf_fini(out);
+    const enum di_err err = try_holders(client, rfc, c, deadline_us, out);
+    if (err == DI_OK)
+        lookup_cache_put(cache, &c->sha256, out);
+    return err;
+}
+
+enum di_err remote_text_fetch(struct oneshot *client, struct lookup_cache *cache,
+                              const struct wire_index_row *offers, size_t count,
+                              int64_t deadline_us, struct buf *out)
 {
     struct edition_candidate all[VERDICT_CANDIDATES_MAX];
     struct buf texts[VERDICT_CANDIDATES_MAX] = {0};
@@ -54,7 +70,7 @@ enum di_err remote_text_fetch(struct oneshot *client, const struct wire_index_ro
     size_t editions = list_editions(offers, count, all), chosen = 0;
     enum di_err err = DI_NOT_FOUND;
     while ((chosen = verdict_choose(all, editions)) != 0 && !has_arrived[chosen]) {
-        err = try_holders(client, offers->rfc, &all[chosen], deadline_us, &texts[chosen]);
+        err = get_edition(client, cache, offers->rfc, &all[chosen], deadline_us, &texts[chosen]);
         has_arrived[chosen] = err == DI_OK;
         if (err == DI_OK)
             verdict_examine_rfc(offers->rfc, all, editions, chosen, buf_slice(&texts[chosen]));

@@ -9,6 +9,8 @@
 #include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/user_library.h"
 
+#include "p2pdi/lookup/lookup_cache.h"
+
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>
@@ -18,8 +20,9 @@
 struct mcp_server {
     struct events *events;
     struct mcp_session session;
-    bool is_input_closed; /* calls already received are still answered */
-    bool should_exit;     /* the client closed our stdout, or a signal arrived */
+    struct lookup_cache *cache; /* NULL if out of memory */
+    bool is_input_closed;       /* calls already received are still answered */
+    bool should_exit;           /* the client closed our stdout, or a signal arrived */
 
     struct mcp_call call;
     struct buf response;    /* the response to the current call */
@@ -86,6 +89,7 @@ static enum di_err execute_call(struct lookup_session *lookup, void *arg)
     lookup->is_cancelled = is_cancelled;
     lookup->on_index_progress = on_progress;
     lookup->callback_arg = s;
+    lookup_use_cache(lookup->lookup, s->cache);
     return mcp_run_tool(lookup, &s->call, &s->response, &s->exit_code);
 }
 
@@ -130,7 +134,7 @@ static void handle_call(struct mcp_server *s, const struct options *o)
 
 enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
 {
-    struct mcp_server s = {.events = e};
+    struct mcp_server s = {.events = e, .cache = lookup_cache_new()};
     if (isatty(STDIN_FILENO) == 1)
         events_info(e, "p2pdi mcp is waiting for JSON-RPC messages from a coding assistant; press "
                        "Ctrl-D to exit");
@@ -145,5 +149,6 @@ enum cli_exit cmd_mcp(struct cmd_context *w, struct events *e)
             pump_io(&s, true);
     }
     mcp_session_fini(&s.session);
+    lookup_cache_free(s.cache);
     return signals_exit_or(CLI_EXIT_OK);
 }
