@@ -74,8 +74,7 @@ void lookup_drop_texts(struct lookup *c)
 
 void lookup_release_peers(struct lookup *c)
 {
-    for (size_t i = 0; i < LOOKUP_EXPECTATIONS; i++)
-        number_set_fini(&c->expected_rfcs[i]);
+    lookup_forget_expected(c);
     briefs_fini(&c->peer_briefs);
     lookup_drop_texts(c);
     if (c->remote != NULL)

@@ -4,47 +4,78 @@
  */
 #include "lookup_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 
-#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #define AHEAD_PAGES_MAX 256 /* pages requested at once from all peers together */
 
 void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_t *rfcs,
                    size_t count)
 {
+    struct expected_rfcs *e = &c->expected[what];
     for (size_t i = 0; i < count; i++)
-        (void)number_set_add(&c->expected_rfcs[what], rfcs[i]);
+        if (ARRAY_ROOM(e->rfcs, e->count, e->cap) && number_set_add(&e->members, rfcs[i]))
+            e->rfcs[e->count++] = rfcs[i];
+}
+
+void lookup_forget_expected(struct lookup *c)
+{
+    for (struct expected_rfcs *e = c->expected; e < c->expected + LOOKUP_EXPECTATIONS; e++) {
+        free(e->rfcs);
+        number_set_fini(&e->members);
+        *e = (struct expected_rfcs){0};
+    }
+}
+
+/* Returns e->count if the RFC is not expected. */
+static size_t find_position(const struct expected_rfcs *e, uint32_t rfc)
+{
+    size_t at = 0;
+    while (at < e->count && e->rfcs[at] != rfc)
+        at++;
+    return at;
+}
+
+/* Copies `rfc`, the RFCs after it, and then those before it. Copies none if it is not expected. */
+static size_t list_expected(const struct expected_rfcs *e, uint32_t rfc, uint32_t *out, size_t max)
+{
+    const size_t first = find_position(e, rfc);
+    const size_t count = first < e->count ? DI_MIN(e->count, max) : 0;
+    for (size_t i = 0; i < count; i++)
+        out[i] = e->rfcs[(first + i) % e->count];
+    return count;
+}
+
+static void remove_expected(struct expected_rfcs *e, uint32_t rfc)
+{
+    const size_t at = find_position(e, rfc);
+    if (at == e->count)
+        return;
+    number_set_remove(&e->members, rfc);
+    e->count--;
+    memmove(e->rfcs + at, e->rfcs + at + 1, (e->count - at) * sizeof *e->rfcs);
 }
 
 size_t lookup_take_expected(struct lookup *c, enum lookup_expectation what, uint32_t rfc,
                             uint32_t *out, size_t max)
 {
-    struct number_set *expected = &c->expected_rfcs[what];
-    size_t count = 0;
-    if (!number_set_has(expected, rfc))
-        return 0;
-    while (count < max && expected->count > 0) {
-        out[count] = expected->numbers[number_set_lower_bound(expected, rfc) % expected->count];
-        number_set_remove(expected, out[count++]);
-    }
+    const size_t count = list_expected(&c->expected[what], rfc, out, max);
+    for (size_t i = 0; i < count; i++)
+        remove_expected(&c->expected[what], out[i]);
     return count;
 }
 
-void lookup_write_page_path(enum lookup_expectation what, uint32_t rfc, char out[REMOTE_PATH_SIZE])
+/* The other RFCs stay expected, because the peers differ in how many pages they send at once. */
+void lookup_plan_pages(struct lookup *c, enum page_kind kind, uint32_t rfc)
 {
-    if (what == LOOKUP_EXPECT_INFO)
-        (void)snprintf(out, REMOTE_PATH_SIZE, "/info/%u.json?own", rfc);
-    else
-        (void)snprintf(out, REMOTE_PATH_SIZE, "/notes/%u.json", rfc);
-}
-
-void lookup_plan_pages(struct lookup *c, enum lookup_expectation what, uint32_t rfc)
-{
-    struct remote_peers *o = c->remote;
-    uint32_t rfcs[REMOTE_AHEAD_MAX] = {0};
-    const size_t max = DI_MIN(AHEAD_PAGES_MAX / o->count, (size_t)REMOTE_AHEAD_MAX);
-    o->ahead_count = lookup_take_expected(c, what, rfc, rfcs, max);
-    for (size_t i = 0; i < o->ahead_count; i++)
-        lookup_write_page_path(what, rfcs[i], o->ahead_paths[i]);
+    struct page_plan *plan = &c->remote->plan;
+    struct expected_rfcs *e =
+        &c->expected[kind == PAGE_KIND_INFO ? LOOKUP_EXPECT_INFO : LOOKUP_EXPECT_NOTES];
+    const size_t max = DI_MIN(AHEAD_PAGES_MAX / c->remote->count, (size_t)PAGE_PLAN_MAX);
+    plan->kind = kind;
+    plan->count = list_expected(e, rfc, plan->rfcs, max);
+    remove_expected(e, rfc);
 }

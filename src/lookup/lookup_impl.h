@@ -43,6 +43,13 @@ enum lookup_expectation {
     LOOKUP_EXPECTATIONS
 };
 
+/* RFCs that have not been requested from the peers yet. */
+struct expected_rfcs {
+    uint32_t *rfcs; /* in the order in which they will probably be needed */
+    size_t count, cap;
+    struct number_set members;
+};
+
 struct stored_text {
     uint32_t rfc;
     struct buf bytes;
@@ -68,9 +75,9 @@ struct lookup {
     size_t peer_count, peer_cap;
     struct remote_peers *remote;
 
-    struct number_set expected_rfcs[LOOKUP_EXPECTATIONS]; /* not requested from the peers yet */
-    struct briefs peer_briefs;                            /* received for expected standings */
-    struct stored_text *texts;                            /* downloaded ahead of their use */
+    struct expected_rfcs expected[LOOKUP_EXPECTATIONS];
+    struct briefs peer_briefs; /* received for expected standings */
+    struct stored_text *texts; /* downloaded ahead of their use */
     size_t text_count, text_cap;
     struct lookup_cache *cache; /* may be NULL */
 
@@ -138,7 +145,7 @@ void lookup_warn(struct lookup_gaps *g, const char *fmt, ...) DI_PRINTF(2, 3);
 
 /* ---- lookup_expect.c ------------------------------------------------------------------------- */
 
-/* Records that these RFCs will be looked up. Sends nothing. */
+/* Records that these RFCs will be looked up, in this order. Sends nothing. */
 void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_t *rfcs,
                    size_t count);
 /*
@@ -147,10 +154,9 @@ void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_
  */
 size_t lookup_take_expected(struct lookup *c, enum lookup_expectation what, uint32_t rfc,
                             uint32_t *out, size_t max);
-/* Writes the path of the page with an RFC's info or notes. */
-void lookup_write_page_path(enum lookup_expectation what, uint32_t rfc, char out[REMOTE_PATH_SIZE]);
-/* Makes the next request for that page include the expected ones. There must be peers. */
-void lookup_plan_pages(struct lookup *c, enum lookup_expectation what, uint32_t rfc);
+/* Makes the next request for this RFC's page include the expected ones. There must be peers. */
+void lookup_plan_pages(struct lookup *c, enum page_kind kind, uint32_t rfc);
+void lookup_forget_expected(struct lookup *c);
 
 /* ---- lookup_library.c ----------------------------------------------------------------------- */
 

@@ -26,6 +26,7 @@ struct text_request {
     bool is_batch;    /* the texts are downloaded ahead of their use, so busy peers are skipped */
     bool is_optional; /* timeouts start immediately */
     int64_t retry_until_us;
+    _Atomic(size_t) begun_count; /* texts of the batch whose download has begun */
     /* The offers, indexed by [RFC index * peer_count + peer index]. A row with rfc 0 is empty. */
     struct wire_index_row *offers;
     enum di_err *peer_errs; /* the result of probing each peer */
@@ -219,19 +220,21 @@ static void make_room(struct text_request *l)
         lookup_drop_texts(c);
 }
 
-static void download_text_stripe(void *arg, size_t first)
+/* Downloads the texts of a batch that no other thread has begun. */
+static void download_next_texts(void *arg, size_t unused)
 {
     struct text_request *l = arg;
-    enum di_err err = DI_OK;
+    const struct lookup *c = l->lookup;
+    (void)unused;
     if (l->is_optional)
         fanout_mark_enough(&l->round.fanout);
-    for (size_t i = first; i < l->rfc_count; i += PARALLEL_TEXTS) {
+    for (size_t i = l->begun_count++; i < l->rfc_count; i = l->begun_count++) {
+        l->text_errs[i] = remote_text_fetch(
+            l->round.client, c->cache, l->offers + i * c->peer_count, l->offer_counts[i],
+            clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
         /* Wait for a stalled holder only once. Optional texts have a common deadline instead. */
-        if (err != DI_TIMEOUT || l->is_optional)
-            err = remote_text_fetch(l->round.client, l->lookup->cache,
-                                    l->offers + i * l->lookup->peer_count, l->offer_counts[i],
-                                    clock_mono_us() + timeout_scaled(WAIT_PAGE_TEXT), &l->texts[i]);
-        l->text_errs[i] = err;
+        if (l->text_errs[i] == DI_TIMEOUT && !l->is_optional)
+            return;
     }
 }
 
@@ -251,7 +254,7 @@ static enum di_err download_batch(struct text_request *l)
         make_room(l);
         lookup_begin_step(c, "waiting for peers to send the RFCs");
         l->round.fanout = (struct fanout){.count = DI_MIN(l->rfc_count, (size_t)PARALLEL_TEXTS),
-                                          .query = download_text_stripe,
+                                          .query = download_next_texts,
                                           .urgency = URGENCY_CORRECTNESS};
         err = lookup_run_round(c, &l->round);
     }

@@ -204,7 +204,7 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
         cards_list_texts(s->cards, &held);
     if (!s->skips_text && !info->has_text && number_set_has(&held, rfc))
         number_set_fini(&held); /* the local copy is unusable, so ask its other holders */
-    lookup_write_page_path(LOOKUP_EXPECT_INFO, rfc, path);
+    page_kind_write_path(PAGE_KIND_INFO, rfc, path);
     const bool has_local_result =
         info->card.title[0] != '\0' && (s->skips_text || !s->is_index_partial);
     remote_peers_query_needed(o, &held, has_local_result, slice_of(path));
