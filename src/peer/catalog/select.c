@@ -9,6 +9,7 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
+#include "p2pdi/rfc/cite/range_index.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -178,20 +179,24 @@ bool select_request_names(const struct get_request *request, uint32_t rfc)
 
 struct held_walk {
     const struct get_request *request;
+    struct range_index ranges;
     struct rfc_numbers *numbers;
 };
 
 static bool collect_held(void *arg, const struct rfc_entry *e)
 {
     const struct held_walk *h = arg;
-    if (e->format == 0 && select_request_includes(h->request, e->rfc))
+    if (e->format == 0 && (h->request->wants_all || range_index_has(&h->ranges, e->rfc)))
         numbers_add(h->numbers, e->rfc);
     return true;
 }
 
 void select_held(struct catalog *c, const struct get_request *request, struct rfc_numbers *out)
 {
-    catalog_walk(c, RFC_SCOPE_OWN, NULL, collect_held, &(struct held_walk){request, out});
+    struct held_walk h = {.request = request, .numbers = out};
+    range_index_init(&h.ranges, request->ranges, request->range_count);
+    catalog_walk(c, RFC_SCOPE_OWN, NULL, collect_held, &h);
+    range_index_fini(&h.ranges);
 }
 
 bool select_is_rfc_set_final(struct catalog *c, const struct get_request *request)
@@ -229,6 +234,7 @@ enum di_err select_wanted(struct catalog *c, const struct get_request *request, 
 
 struct untrusted_walk {
     const struct get_request *request;
+    struct range_index ranges;
     struct rfc_numbers *numbers;
     /* The last visited RFC that we hold, or that has a trusted edition on offer. */
     uint32_t last_allowed_rfc;
@@ -242,7 +248,8 @@ static bool collect_untrusted(void *arg, const struct rfc_entry *e)
 
     struct rfc_numbers *to = r->numbers;
     const bool is_added = ends_with(to, e->rfc);
-    const bool is_wanted_text = e->format == 0 && select_request_includes(r->request, e->rfc);
+    const bool is_wanted_text =
+        e->format == 0 && (r->request->wants_all || range_index_has(&r->ranges, e->rfc));
     const bool is_other_holder =
         !e->is_own && r->request->has_from && !addr_equal(&e->holder, &r->request->from);
     if (!is_wanted_text || is_other_holder)
@@ -259,8 +266,10 @@ static bool collect_untrusted(void *arg, const struct rfc_entry *e)
 
 void select_untrusted(struct catalog *c, const struct get_request *request, struct rfc_numbers *out)
 {
-    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_untrusted,
-                 &(struct untrusted_walk){request, out, 0});
+    struct untrusted_walk r = {.request = request, .numbers = out};
+    range_index_init(&r.ranges, request->ranges, request->range_count);
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_untrusted, &r);
+    range_index_fini(&r.ranges);
 }
 
 bool select_may_skip_by_summary(void)
@@ -309,12 +318,15 @@ void select_missing_in_signed_list(struct catalog *c, const struct get_request *
     struct sums *list = trust_current_list();
     if (list == NULL)
         return;
+    struct range_index ranges;
+    range_index_init(&ranges, request->ranges, request->range_count);
     for (size_t i = 0; i < list->count; i++) {
         const uint32_t file = list->entries[i].file_number;
-        if (file < SUMS_COMPANION(0) && select_request_includes(request, file) &&
+        if (file < SUMS_COMPANION(0) && (request->wants_all || range_index_has(&ranges, file)) &&
             !catalog_is_held(c, file))
             numbers_add(out, file);
     }
+    range_index_fini(&ranges);
     sums_unref(list);
 }
 
