@@ -1,5 +1,5 @@
 #!/bin/bash
-# `update NUMBER` reads no other texts, and `status` does not read errata.json twice. Both still notice damage.
+# `update NUMBER` reads no other texts, and no command reads errata.json twice. They still notice damage.
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
 [[ -r /proc/self/io ]] || { echo 'the kernel does not count what a process reads'; exit 77; }
@@ -35,6 +35,8 @@ expect 0 longer update --from stick --search=no "${mine[@]}"
 expect 0 status status "${mine[@]}"
 reads_little status
 has counted.log 'errata.json, dated'
+start_rs rs
+reads_little doctor --rs "$rs" --listen :0
 
 touch -r rfcs/errata.json mtime
 printf x | dd of=rfcs/errata.json conv=notrunc status=none
