@@ -18,7 +18,11 @@ for way in TERM:143 KILL:137; do
     kill -USR1 "${pid[b]}" # must change nothing
     kill "-$name" "${pid[b]}"
     ended b "${way#*:}"
-    says "$name.err" 'lost contact with the holder'
+    if [[ $name == TERM ]]; then
+        says "$name.err" ' has left; waiting '
+    else
+        says "$name.err" 'lost contact with the holder'
+    fi
     has "$name.err" "; waiting $((10 * ${P2PDI_TIMEOUT_FACTOR:-1})) s for it to return"
     start_peer b
     offer b 40

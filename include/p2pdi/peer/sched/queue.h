@@ -33,5 +33,7 @@ struct sched_queue_entry {
  * sched_pending_count() entries.
  */
 void sched_list_queue(const struct sched *s, int64_t now_us, struct sched_queue_entry *out);
+/* Has this holder been reported to sched_on_holder_gone, and not returned since? */
+bool sched_has_holder_left(const struct sched *s, const struct addr *holder);
 
 #endif
