@@ -69,6 +69,13 @@ static void define_keys(void)
             define_key(*form, row->key);
         }
     }
+    /* In application mode, a key of the numeric keypad sends "Esc O" and its character plus 64. */
+    for (const char *c = "\r*+,-./0123456789"; *c != '\0'; c++) {
+        const char form[] = {'\033', 'O', (char)(*c + 64), '\0'};
+
+        define_key(form, 0);
+        define_key(form, *c);
+    }
 }
 
 /* Is the locale's encoding UTF-8 or ASCII? With ASCII, UTF-8 is the best guess for other bytes. */

@@ -295,6 +295,20 @@ static void init_styles_and_glyphs(void)
     cells_start(colours, terminal_has_utf8(), !console);
 }
 
+static bool read_size(struct winsize *ws)
+{
+    return ioctl(self.out_fd, TIOCGWINSZ, ws) == 0 && ws->ws_row > 0 && ws->ws_col > 0;
+}
+
+/* Makes curses use LINES and COLUMNS, which may be stale, only if the terminal reports no size. */
+static void choose_size_source(void)
+{
+    const bool has_size = read_size(&(struct winsize){0});
+
+    use_env(!has_size);
+    use_tioctl(has_size);
+}
+
 enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
 {
     struct sigaction saved_actions[CURSES_SIGNALS];
@@ -319,6 +333,7 @@ enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE])
     set_state(TERMINAL_SHOWN);
     install_crash_handlers();
     use_locale();
+    choose_size_source();
 
     for (size_t i = 0; i < CURSES_SIGNALS; i++)
         sigaction(curses_signals[i], NULL, &saved_actions[i]);
@@ -434,8 +449,7 @@ void terminal_update_size(void)
 {
     struct winsize ws;
 
-    if (ioctl(self.out_fd, TIOCGWINSZ, &ws) == 0 && ws.ws_row > 0 && ws.ws_col > 0 &&
-        (ws.ws_row != LINES || ws.ws_col != COLS))
+    if (read_size(&ws) && (ws.ws_row != LINES || ws.ws_col != COLS))
         resizeterm(ws.ws_row, ws.ws_col);
 }
 
