@@ -241,7 +241,7 @@ STAGE_TEST(a_download_ends_with_its_success_although_a_peer_is_dead)
         {OTHER, PRESS, "rK"},
         {OTHER, SEE, "registration renewed"},
         {TAKER, PRESS, ":rfcquery 3" ENTER},
-        {TAKER, SEE, "peer 3 RFCQUERY 200 OK"},
+        {TAKER, SEE, "peer 3 GET RFC-Index 200 OK"},
         {OTHER, KILL, ""},
         {AT(30)},
         {SERVER, HURRY, " 1 dead "},

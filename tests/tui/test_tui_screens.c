@@ -77,9 +77,9 @@ static const struct vt_step a_peer_that_only_downloads_says_so[] = {
     {0}};
 
 /* Two peers have sent 36 and 18 documents. The last one came 0.36 s before the end. */
-static const struct vt_step the_plot_has_the_count_and_the_time_of_the_table[] = {
+static const struct vt_step the_plot_has_the_largest_count_and_the_total_time[] = {
     {0, "3z", SHOWS, "54 of 54 done · 2.7 MB in 2.00s"},
-    {0, NULL, SHOWS, " 54 documents"},
+    {0, NULL, SHOWS, " 36 documents"},
     {0, NULL, SHOWS, "│2.00s│"},
     {0, "5", DRAWS, "the plot alone"},
     {0}};
@@ -106,7 +106,7 @@ static const struct vt_play plays[] = {
     PLAY_AT_EACH_SIZE(the_server_shows_its_peers, SCENE_RS),
     PLAY(the_demo_shows_its_peers, SCENE_DEMO, 24, 80),
     PLAY(a_peer_that_only_downloads_says_so, SCENE_ONLY_DOWNLOADS, 24, 80),
-    PLAY_AT_EACH_SIZE(the_plot_has_the_count_and_the_time_of_the_table, SCENE_IDLE),
+    PLAY_AT_EACH_SIZE(the_plot_has_the_largest_count_and_the_total_time, SCENE_IDLE),
     PLAY(a_download_that_waits_says_why, SCENE_PEER, 24, 80),
     PLAY(a_small_peer, SCENE_PEER, 12, 40),
     PLAY(a_small_server, SCENE_RS, 12, 40),

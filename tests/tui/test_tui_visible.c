@@ -9,7 +9,7 @@
 #define SERVER_ERROR "192.168.1.20:65423: connection refused"
 
 static const struct vt_step the_summary_counts_cancelled_downloads[] = {
-    {0, NULL, SHOWS, "└ 54 done, 27 cancelled · 2.7 MB in 1m03s "}, {0}};
+    {0, NULL, SHOWS, "└ 54 done, 27 cancelled · 2.7 MB in 63.00s "}, {0}};
 
 static const struct vt_step an_upload_names_its_rfcs_and_the_companion[] = {
     {0, NULL, SHOWS, "↑       12 RFCs and errata."}, {0}};
@@ -90,14 +90,17 @@ static const struct vt_step the_pools_have_meters[] = {
 
 static const struct vt_step meters_and_curves_need_no_utf8[] = {
     {0, NULL, SHOWS, "workers 2/4 [##..]  downloaders 2/16 [##..............]"},
-    {0, NULL, SHOWS, "+ a:all b:peer 7 c:peer 9 -"},
+    {0, NULL, SHOWS, "+ a:peer 7 b:peer 9 -"},
     {0}};
 
 static const struct vt_step the_demo_explains_the_server_in_full[] = {
     {0, NULL, SHOWS, "RS   tracks 30 peers; no files "}, {0}};
 
 static const struct vt_step each_peer_has_its_files_and_their_time[] = {
-    {0, NULL, SHOWS, "thinkpad     60     36  1.1781s"}, {0, NULL, SHOWS, "18  0.5796s"}, {0}};
+    {0, NULL, SHOWS, " 60     36  1.1781s"},
+    {0, NULL, SHOWS, " ttl "},
+    {0, NULL, SHOWS, "18  0.5796s"},
+    {0}};
 
 static const struct vt_step finished_uploads_give_way_to_downloads[] = {
     {0, NULL, SHOWS, "2 uploading, 54 done"},
@@ -115,6 +118,16 @@ static const struct vt_step a_holder_shows_its_uploads_under_a_heading[] = {
 
 static const struct vt_step a_peer_that_does_not_respond_is_not_called_reachable[] = {
     {0, NULL, SHOWS, "1:53:48  -       error"}, {0}};
+
+static const struct vt_step the_help_explains_the_second_line[] = {
+    {0, "?/second line" ENTER, SHOWS, "listener   connections"},
+    {0, NULL, SHOWS, "workers    threads"},
+    {0, NULL, SHOWS, "  downloaders"},
+    {0}};
+
+/* The uploads of this scene are much slower than its downloads. */
+static const struct vt_step both_rate_graphs_have_one_scale[] = {
+    {0, "3z", SHOWS, "▅█ ↑    0 B/s   ▂▂▂▁▂▂▁▁▂▂▁▂▂▁▁▂▂▁ scale 3.0 MB/s"}, {0}};
 
 static const struct vt_step a_filter_without_matches_downloads_nothing[] = {
     {0, "\\7777" ENTER "D", SHOWS, "no RFC matches"}, {0}};
@@ -148,6 +161,8 @@ static const struct vt_play plays[] = {
     PLAY(finished_uploads_give_way_to_downloads, SCENE_SENDING, 24, 80),
     PLAY(a_holder_shows_its_uploads_under_a_heading, SCENE_ONLY_SENDS, 24, 80),
     PLAY(a_peer_that_does_not_respond_is_not_called_reachable, SCENE_IDLE, 48, 160),
+    PLAY(the_help_explains_the_second_line, SCENE_IDLE, 24, 80),
+    PLAY(both_rate_graphs_have_one_scale, SCENE_IDLE, 24, 80),
     PLAY(a_filter_without_matches_downloads_nothing, SCENE_IDLE, 24, 80),
     PLAY(a_public_view_shows_no_peer_ids, SCENE_OUTSIDE_MUCH, 24, 80),
     PLAY(an_overlong_pattern_is_refused, SCENE_IDLE, 24, 80),
@@ -248,10 +263,8 @@ TEST(every_duration_has_a_unit)
     static const struct {
         int64_t us;
         const char *text;
-    } cases[] = {{51100, "51.1ms"},
-                 {59999999, "59.99s"},
-                 {60000000, "1m00s"},
-                 {3599000000, "59m59s"},
+    } cases[] = {{51100, "51.1ms"},      {59999999, "60.00s"},  {60698000, "60.70s"},
+                 {599000000, "599.00s"}, {600000000, "10m00s"}, {3599000000, "59m59s"},
                  {7500000000, "2h05m"}};
     char text[TEXT_HUMAN_SIZE];
 

@@ -68,6 +68,8 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t respo
     struct serve_clients *c = &serve_from_request(q)->clients;
     const uint16_t from_port = server_conn_remote(q->conn)->port;
 
+    if (q->parsed->range.kind == WIRE_RANGE_NONE)
+        c->document_count++;
     lock_acquire(&c->lock);
     struct client_entry *p = begin_request_locked(c, q);
     p->companion_name = NULL;
@@ -89,6 +91,11 @@ void clients_on_document(struct service_request *q, uint32_t rfc, uint64_t respo
 uint64_t serve_file_request_count(struct serve *s)
 {
     return (uint64_t)STATS_GET(&s->env->stats, getrfc_total) + s->clients.companion_request_count;
+}
+
+uint64_t serve_sent_document_count(struct serve *s)
+{
+    return s->clients.document_count;
 }
 
 struct server_upload_counts serve_count_uploads(struct serve *s)

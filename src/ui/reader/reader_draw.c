@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/rfc/notes/word_diff.h"
+#include "p2pdi/ui/widget/column.h"
 #include "p2pdi/ui/widget/hints.h"
 
 #include <stdio.h>
@@ -179,7 +180,7 @@ static void format_header_text(const struct reader *r, int w, char out[ROW_SIZE]
     if (d->notes.year != 0)
         snprintf(year, sizeof(year), "  %u", d->notes.year);
     if (d->notes.status != RFC_STATUS_UNKNOWN)
-        status = w < WIDE_HEADER_CELLS ? rfc_status_abbreviation(d->notes.status)
+        status = w < WIDE_HEADER_CELLS ? format_status(d->notes.status)
                                        : rfc_status_text(d->notes.status);
 
     const char *gap = *status != '\0' ? "  " : "";
@@ -199,10 +200,10 @@ static void draw_header(const struct reader *r, struct rect header)
 
     draw_blank(header.y, header.x, header.w, style);
     if (d->rfc == 0) {
-        draw_text(header.y, header.x, header.w, style,
-                  header.w < WIDE_HEADER_CELLS
-                      ? " P2P-DI: help  (q to close)"
-                      : " P2P-DI: help    (Esc or q to close, / to search)");
+        snprintf(text, sizeof(text), " P2P-DI: %s  %s", d->title,
+                 header.w < WIDE_HEADER_CELLS ? "(q to close)"
+                                              : "  (Esc or q to close, / to search)");
+        draw_text(header.y, header.x, header.w, style, text);
         return;
     }
     format_header_text(r, header.w, text);

@@ -32,7 +32,7 @@ struct app {
     struct demo demo;
     struct briefs briefs;                   /* the years and statuses of the RFCs in the index */
     struct search_page hits, previous_hits; /* previous_hits: restored if a search is cancelled */
-    struct reader reader, help;
+    struct reader reader, help; /* help: also shows the page of a request and its response */
     struct pending_document pending_document;
 
     struct prompt prompt;

@@ -10,6 +10,9 @@
 
 #define LABEL_CELLS 21
 #define ROWS_PER_GRAPH_ROW 6 /* pane rows per row of each rate graph */
+#define RATE_CELLS 13        /* "out 164 kB/s " */
+#define SCALE_CELLS 15       /* " scale 164 kB/s" */
+#define GRAPH_CELLS_MIN 6    /* a narrower graph keeps the room for the scale's label */
 
 struct arrival {
     const struct snap_transfer *transfer;
@@ -53,13 +56,6 @@ static void format_source(const struct snap_transfer *t, char out[PLOT_LABEL_SIZ
     snprintf(out, PLOT_LABEL_SIZE, "%.*s", LABEL_CELLS, name);
 }
 
-static int compare_times(const void *pa, const void *pb)
-{
-    const int64_t *a = pa, *b = pb;
-
-    return compare_numbers(*a, *b);
-}
-
 /* Orders labels by length first, so that "peer 9" precedes "peer 10". */
 static int compare_labels(const void *pa, const void *pb)
 {
@@ -67,20 +63,6 @@ static int compare_labels(const void *pa, const void *pb)
     const int order = compare_numbers((int64_t)strlen(a->label), (int64_t)strlen(b->label));
 
     return order != 0 ? order : strcmp(a->label, b->label);
-}
-
-/* Adds the total curve. Its values follow those of the other curves in c->arrival_times_us. */
-static void add_total_curve(struct curves *c, const struct arrival *arrivals, size_t n)
-{
-    int64_t *values = c->arrival_times_us + n;
-
-    for (size_t i = 0; i < n; i++)
-        values[i] = arrivals[i].elapsed_us;
-    qsort(values, n, sizeof(*values), compare_times);
-    /* This curve comes first, so that a short legend includes it. */
-    memmove(c->curves + 1, c->curves, c->count * sizeof(c->curves[0]));
-    c->count++;
-    c->curves[0] = (struct plot_curve){"all", values, n};
 }
 
 void curves_fini(struct curves *c)
@@ -104,7 +86,7 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         !rows_is_scan_due(rows->count, now_us - c->computed_at_us, c->compute_time_us))
         return;
     arrivals = malloc((rows->count + 1) * sizeof(*arrivals));
-    next.arrival_times_us = malloc((2 * rows->count + 1) * sizeof(*next.arrival_times_us));
+    next.arrival_times_us = malloc((rows->count + 1) * sizeof(*next.arrival_times_us));
     if (arrivals == NULL || next.arrival_times_us == NULL) {
         free(arrivals);
         free(next.arrival_times_us);
@@ -128,9 +110,6 @@ void curves_update(struct curves *c, const struct snap_content *s, int64_t now_u
         next.curves[next.count - 1].count++;
     }
     qsort(next.curves, next.count, sizeof(next.curves[0]), compare_labels);
-    /* Omit the total in the demo (whose rows have no port), where each curve is a receiver. */
-    if (next.count > 1 && arrivals[0].transfer->addr.port != 0)
-        add_total_curve(&next, arrivals, n);
     free(arrivals);
     curves_fini(c);
     *c = next;
@@ -150,17 +129,54 @@ static void draw_history(struct rect r, unsigned text_style, const char *text, u
 {
     int n = draw_text(r.y + r.h - 1, r.x, r.w, text_style, text);
 
-    draw_sparkline((struct rect){r.y, r.x + n, r.h, r.w - n}, style, h);
+    draw_sparkline((struct rect){r.y, r.x + n, r.h, r.w - n}, style, h, sparkline_max(h, r.w - n));
 }
 
 static void draw_throughput(struct rect r, const char *sign, uint64_t bps,
-                            const struct snap_history *h, unsigned style)
+                            const struct snap_history *h, int64_t max, unsigned style)
 {
     char rate[TEXT_HUMAN_SIZE], text[64];
 
     text_format_bytes(bps, rate);
     snprintf(text, sizeof(text), "%s %6s/s ", sign, rate);
-    draw_history(r, STYLE_TEXT, text, style, h);
+    draw_text(r.y + r.h - 1, r.x, DI_MIN(r.w, RATE_CELLS), STYLE_TEXT, text);
+    draw_sparkline((struct rect){r.y, r.x + RATE_CELLS, r.h, r.w - RATE_CELLS}, style, h, max);
+}
+
+/*
+ * Draws the download and upload rates above each other, or side by side if `r` is one line. They
+ * share one scale, or else a trickle of polls would look as tall as a download.
+ */
+static void draw_throughputs(struct rect r, const struct snap_peer_status *s)
+{
+    const struct glyphs *g = cells_glyphs();
+    const bool has_label = r.w >= SCALE_CELLS + (r.h > 1 ? 1 : 2) * (RATE_CELLS + GRAPH_CELLS_MIN);
+    struct rect down = {r.y, r.x, DI_MAX(r.h / 2, 1), has_label ? r.w - SCALE_CELLS : r.w};
+    char rate[TEXT_HUMAN_SIZE], label[64];
+
+    if (r.h == 1)
+        down.w = (down.w - 1) / 2;
+
+    struct rect up = down;
+
+    if (r.h == 1)
+        up.x += down.w + 1;
+    else
+        up.y += down.h;
+
+    const int64_t max = DI_MAX(sparkline_max(&s->down_history, down.w - RATE_CELLS),
+                               sparkline_max(&s->up_history, up.w - RATE_CELLS));
+
+    draw_throughput(down, g->has_utf8 ? g->down : "in ", s->load.down_bps, &s->down_history, max,
+                    STYLE_CURVE_2);
+    draw_throughput(up, g->has_utf8 ? g->up : "out", s->load.up_bps, &s->up_history, max,
+                    STYLE_CURVE_1);
+    if (!has_label || max == 0)
+        return;
+    text_format_bytes((uint64_t)max, rate);
+    snprintf(label, sizeof(label), " scale %s/s", rate);
+    draw_text(down.y, r.x + r.w - SCALE_CELLS, SCALE_CELLS, STYLE_DIM, label);
+    draw_text(up.y, r.x + r.w - SCALE_CELLS, SCALE_CELLS, STYLE_DIM, label);
 }
 
 int64_t curves_job_duration_us(const struct draw_context *m)
@@ -172,23 +188,13 @@ int64_t curves_job_duration_us(const struct draw_context *m)
 
 void curves_draw_peer(struct rect r, const struct curves *c, const struct draw_context *m)
 {
-    const struct glyphs *g = cells_glyphs();
-    const struct snap_peer_status *s = &m->content->peer;
-    const int rows = r.h / ROWS_PER_GRAPH_ROW;
-    struct rect down = {r.y + r.h - 2 * rows, r.x, rows, r.w};
-    struct rect up = {r.y + r.h - rows, r.x, rows, r.w};
+    const int graph_rows = DI_MAX(r.h / ROWS_PER_GRAPH_ROW * 2, 1);
 
     if (r.h < 1)
         return;
-    if (rows == 0) { /* too short: put both graphs on one line */
-        down = up = (struct rect){r.y + r.h - 1, r.x, 1, (r.w - 1) / 2};
-        up.x += down.w + 1;
-    }
-    draw_throughput(down, g->has_utf8 ? g->down : "in ", s->load.down_bps, &s->down_history,
-                    STYLE_CURVE_2);
-    draw_throughput(up, g->has_utf8 ? g->up : "out", s->load.up_bps, &s->up_history, STYLE_CURVE_1);
     plot_draw_legend((struct rect){r.y + r.h, r.x + 1, 1, r.w - 2}, c->curves, c->count);
-    r.h = down.y - r.y;
+    r.h -= graph_rows;
+    draw_throughputs((struct rect){r.y + r.h, r.x, graph_rows, r.w}, &m->content->peer);
     if (c->count == 0 && r.h > 0)
         draw_wrapped(r, STYLE_DIM,
                      "During downloads, this pane plots elapsed time against documents received, "

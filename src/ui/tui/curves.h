@@ -1,7 +1,7 @@
 /*
  * Draws the plot panes. For a peer, cumulative curves show the arrival of documents from each
- * source, and in total. For the RS, the pane shows the rates of requests, errors and registrations.
- * UI thread only.
+ * source. For the RS, the pane shows the rates of requests, errors and registrations. UI thread
+ * only.
  */
 #ifndef P2PDI_TUI_CURVES_H
 #define P2PDI_TUI_CURVES_H
@@ -19,7 +19,7 @@ struct curves {
      */
     uint64_t transfers_version;
     int64_t start_us, computed_at_us, compute_time_us;
-    struct plot_curve curves[CURVES_MAX + 1]; /* one for each source, and one for their sum */
+    struct plot_curve curves[CURVES_MAX]; /* one for each source */
     size_t count;
     int64_t *arrival_times_us;
 };

@@ -3,6 +3,7 @@
 
 #include "command.h"
 #include "download_page.h"
+#include "message_page.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/ui/reader/key_help.h"
@@ -355,6 +356,8 @@ void navigate_to_help(struct app *a)
                                          .arg = a,
                                          .pane_name = dash_pane_name(&a->dash, a->dash.focus),
                                          .table = table_for_help(a),
+                                         .has_load_line = (app_key_context(a) & KEY_IN_DASH) != 0 &&
+                                                          a->dash.layout.load_line.h > 0,
                                          .width_cells = terminal_width()};
     struct document *d;
 
@@ -465,13 +468,38 @@ static void open_peer_index(struct app *a, uint32_t peer)
     grid_set_peer_filter(dash_focused_table(&a->dash), peer);
 }
 
+static void open_messages(struct app *a, const char *summary, const struct snap_heads *heads)
+{
+    struct document *d = NULL;
+
+    if (message_page_new(summary, heads, terminal_width(), &d) == DI_OK)
+        reader_show(&a->help, d);
+    else
+        app_show_message(a, "out of memory");
+}
+
+static void open_request(struct app *a, const struct snap_request *r)
+{
+    char when[FORMAT_SIZE], from[ADDR_TEXT_SIZE], peer[FORMAT_SIZE] = "", text[ROW_TEXT_SIZE];
+
+    format_clock(when, r->time_s, true);
+    addr_format(&r->addr, from);
+    if (r->peer_id != 0)
+        snprintf(peer, sizeof(peer), "peer %u at ", r->peer_id);
+    snprintf(text, sizeof(text), "%s <- %s%s", when, peer, from);
+    open_messages(a, text, &r->heads);
+}
+
 static void open_log_line(struct app *a, const struct snap_log_line *line)
 {
     char when[FORMAT_SIZE], text[sizeof(a->message)];
 
     format_clock(when, line->time_s, true);
     snprintf(text, sizeof(text), "%s %s", when, shared_text_str(line->text));
-    app_show_sticky_message(a, line->level, text);
+    if (view_has_messages(line))
+        open_messages(a, text, &line->heads);
+    else
+        app_show_sticky_message(a, line->level, text);
 }
 
 void navigate_to_selected_row(struct app *a)
@@ -489,7 +517,7 @@ void navigate_to_selected_row(struct app *a)
                              ((const struct snap_record *)row)->peer_id);
         a->dash.focus = PANE_REQUESTS;
     } else if (a->cfg->kind == TUI_RS) {
-        return;
+        open_request(a, row);
     } else if (a->dash.focus == PANE_PEERS) {
         open_peer_index(a, ((const struct snap_peer *)row)->peer_id);
     } else if (a->dash.focus == PANE_INDEX) {

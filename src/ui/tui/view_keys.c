@@ -40,7 +40,7 @@ static const char *describe_on_server(const struct app *a, const struct key_bind
     if (needs_rows && (a->dash.focus == PANE_RATES || is_public_record))
         return NULL;
     if (key->action == KEY_DO_OPEN && a->dash.focus == PANE_REQUESTS)
-        return NULL;
+        return "show the selected request and its response";
     if (key->action == KEY_DO_OPEN)
         return "show the details of the selected peer, or the selected log line in full";
     if (a->cfg->is_nested && (key->action == KEY_DO_QUIT || key->action == KEY_DO_QUIT_TOO))

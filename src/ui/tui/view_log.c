@@ -35,7 +35,7 @@ static const struct legend_entry signs[] = {
     {"E", 0, "error"},
     {"W", 0, "warning"},
     {"I", 0, "informational message"},
-    {"M", 0, "request sent (->) or received (<-), and its response"},
+    {"M", 0, "request sent (->) or received (<-), and its response; press Enter to see both"},
     {"D", 0, "debug message (shown with --verbose)"},
     {"polls", 0, POLLS_LEGEND},
     {0}};

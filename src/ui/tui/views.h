@@ -28,4 +28,10 @@ const struct snap_rfc *view_find_index_row(const struct draw_context *m, uint32_
 /* Draws all fields of a record, in at most half of `r`. Returns the number of lines used. */
 int view_draw_record(struct rect r, const struct snap_record *record, const struct draw_context *m);
 
+/* Is there anything to show on the page of messages? */
+static inline bool view_has_messages(const struct snap_log_line *line)
+{
+    return line->heads.request != NULL || line->heads.response != NULL;
+}
+
 #endif

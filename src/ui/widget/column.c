@@ -26,10 +26,17 @@ void format_duration(char out[TEXT_HUMAN_SIZE], int64_t us)
 
     if (s >= 3600)
         snprintf(out, TEXT_HUMAN_SIZE, "%uh%02um", s / 3600, s / 60 % 60);
-    else if (s >= 60)
+    else if (s >= 600)
         snprintf(out, TEXT_HUMAN_SIZE, "%um%02us", s / 60, s % 60);
-    else /* anything above 59.99 s would be rounded up to "1:00" */
-        text_format_duration_us(DI_MIN(us, 59990 * CLOCK_US_PER_MS), out);
+    else if (us > 59990 * CLOCK_US_PER_MS) /* the experiment compares totals of about a minute */
+        format_seconds(out, us, 2);
+    else
+        text_format_duration_us(us, out);
+}
+
+const char *format_status(enum rfc_status status)
+{
+    return status == RFC_STATUS_STANDARDS_TRACK ? "Std" : rfc_status_abbreviation(status);
 }
 
 void format_seconds(char out[TEXT_HUMAN_SIZE], int64_t us, int decimals)

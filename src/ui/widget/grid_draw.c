@@ -158,7 +158,7 @@ static bool has_any_peer_responded(const struct rows *peers)
 /* Draws a message that explains why the table is empty. */
 static void draw_empty_hint(const struct grid *t, struct rect r, const struct draw_context *m)
 {
-    char error[ROW_TEXT_SIZE];
+    char text[ROW_TEXT_SIZE];
     const struct snap_peer_status *peer = &m->content->peer;
     const char *hint = t->type->empty_hint;
 
@@ -169,8 +169,13 @@ static void draw_empty_hint(const struct grid *t, struct rect r, const struct dr
     } else if (t->type->empty_hint_remote != NULL && peer->is_remote_view) {
         hint = t->type->empty_hint_remote;
     } else if (t->type->shows_server_error && server_error_explains_empty_pane(peer)) {
-        format_server_error(error, peer);
-        hint = error;
+        format_server_error(text, peer);
+        hint = text;
+    } else if (t->type->mentions_uploads && peer->sent_count > 0) {
+        snprintf(text, sizeof(text),
+                 "sent %ju RFC%s so far; to download, select an RFC in pane 2 and press d",
+                 (uintmax_t)peer->sent_count, peer->sent_count == 1 ? "" : "s");
+        hint = text;
     } else if (t->type->empty_hint_registered != NULL &&
                (peer->is_registered || peer->is_download_only)) {
         hint = peer->has_peer_list ? t->type->empty_hint_listed : t->type->empty_hint_registered;

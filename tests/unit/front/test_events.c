@@ -280,7 +280,7 @@ TEST(the_time_of_a_summary_ends_with_its_last_rfc)
                                                   .bytes = 500,
                                                   .ok = true});
     finish();
-    assert_non_null(strstr(err, "\n1 file, 500 B, in 1m03s\n"));
+    assert_non_null(strstr(err, "\n1 file, 500 B, in 63.00s\n"));
 }
 
 TEST(each_failure_is_printed_if_they_are_rare_or_with_v_or_json)

@@ -7,7 +7,8 @@
 #include "p2pdi/rfc/notes/annotations.h"
 
 struct document {
-    uint32_t rfc;        /* 0: the document is the help */
+    uint32_t rfc;        /* 0: the document is the help, or another page with a title */
+    const char *title;   /* a static string; only if rfc is 0 */
     bool is_placeholder; /* a placeholder that shows the progress of the RFC's download */
     struct rfc_text *text;
     struct rfc_notes notes;
@@ -24,6 +25,9 @@ enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct doc
 /* Creates a document from generated lines. `styles` has one byte per line. Empties both buffers. */
 enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
                                 struct document **out) DI_MUST_CHECK;
+/* Like document_new_styled, for a page that belongs to no RFC. `title` must be static. */
+enum di_err document_new_page(const char *title, struct buf *text, struct buf *styles,
+                              struct document **out) DI_MUST_CHECK;
 /*
  * Takes ownership of the notes, and inserts them into the text: all errata, or only the verified
  * ones. If the notes have no year, the year and status are read from the first page. May fail with

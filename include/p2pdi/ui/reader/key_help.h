@@ -13,7 +13,8 @@ struct help_request {
     const void *arg;
     const char *pane_name;          /* the name of the pane in focus */
     const struct table_type *table; /* the table to explain; may be NULL */
-    int width_cells;                /* terminal width */
+    bool has_load_line; /* the screen shows the meters of the threads, which need a legend */
+    int width_cells;    /* terminal width */
 };
 
 /*

@@ -32,6 +32,8 @@ enum hints_flag {
     HINTS_NESTED = 1 << 25,     /* quitting returns to a peer's dashboard */
     HINTS_TYPING = 1 << 26,     /* a full-text query is being typed, on a peer or in a library */
     HINTS_TYPING_PEER = 1 << 27,
+    HINTS_LINE = 1 << 28,        /* the cursor is on a log line without messages */
+    HINTS_MESSAGES = 1 << 29,    /* the cursor is on a request, whose messages can be shown */
     HINTS_DOWNLOADING = 1 << 19, /* downloads are active or queued */
     HINTS_PAUSED = 1 << 20
 };

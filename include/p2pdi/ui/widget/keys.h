@@ -89,9 +89,8 @@ enum key_context {
     X(MARK_DOWN, TABLE, DASH, KEY_SF, 0, 0, "Shift-Down", "mark this row and the one below")       \
     X(MARK_SHOWN, TABLE, DASH, '*', 0, 0, "*", "mark or unmark all rows shown")                    \
     X(OPEN, TABLE, NO_TEXT, '\r', '\n', KEY_ENTER, "Enter",                                        \
-      "open the selected item: an RFC, a peer's RFC list or a log line. On a server, show the "    \
-      "selected "                                                                                  \
-      "peer's recent requests")                                                                    \
+      "open the selected item: an RFC, a peer's RFC list, or a log line with its messages. On a "  \
+      "server, show a peer's recent requests, or a request and its response")                      \
     X(REGISTER, PEER, PEER, 'r', 0, 0, "r", "register with the registration server (RS)")          \
     X(PQUERY, PEER, PEER, 'p', 0, 0, "p", "request the peer list from the server")                 \
     X(RFCQUERY, PEER, PEER, 'i', 0, 0, "i",                                                        \

@@ -19,8 +19,13 @@ struct plot_curve {
 void plot_draw(struct rect r, const struct plot_curve *curves, size_t count, int64_t min_us);
 /* Draws the letter and label of as many curves as fit. The line may overlay a frame's border. */
 void plot_draw_legend(struct rect line, const struct plot_curve *curves, size_t count);
-/* Draws the latest samples of `h`, one per column of `r`, scaled to their maximum. */
-void draw_sparkline(struct rect r, unsigned style, const struct snap_history *h);
+/* Returns the largest of the samples that a sparkline of w cells shows, and at least 0. */
+int64_t sparkline_max(const struct snap_history *h, int w);
+/*
+ * Draws the latest samples of `h`, one per column of `r`. The full height stands for `max`, which
+ * must be at least sparkline_max.
+ */
+void draw_sparkline(struct rect r, unsigned style, const struct snap_history *h, int64_t max);
 /* Draws the fraction part/whole as a bar, in eighths of a cell. */
 void draw_bar(int y, int x, int w, unsigned style, uint64_t part, uint64_t whole);
 
