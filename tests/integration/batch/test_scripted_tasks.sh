@@ -15,9 +15,10 @@ if [[ -n ${LIBRARY-} ]]; then
     ln -s "$LIBRARY" home/rfcs
     patience=300
 else
-    for n in 86{0..5}{1,2}; do document home/rfcs "$n" 20; done
+    for n in {8600..8659}; do document home/rfcs "$n" 20; done
 fi
-cp home/rfcs/rfc86[0-5]?.txt all
+texts=(home/rfcs/rfc8[56]??.txt)
+cp "${texts[@]:0:60}" all
 
 # This p2pdi notes the status of each script that downloads. A busy machine can stall a peer for longer than
 # the others wait for it. So unless FULL is set, these scripts hold until the file `done` exists.
@@ -52,9 +53,8 @@ start rs rs --json
 event rs listening
 type_task 'One holder' script1 5
 P2PDI_JSON=yes type_task 'Six holders' script2 6
-# No peer passes on its downloads, so all RFCs of one peer's share come from that peer.
+# No peer passes on its downloads, so each gets ten RFCs from each of the others.
 for name in p{0..5}; do
-    jq -Rnre '[inputs | fromjson? | select(.event == "done") | [(.rfc / 10 | floor), .from]] | unique
-        | length == 5 and (map(.[1]) | unique | length) == 5' "script2/$name.log" >/dev/null ||
-        fail "$name did not get each share from its first holder"
+    counts=$(jq -Rnc '[inputs | fromjson? | select(.event == "done")] | group_by(.from) | map(length)' "script2/$name.log")
+    [[ $counts == '[10,10,10,10,10]' ]] || fail "$name got $counts RFCs from the five holders"
 done

@@ -20,7 +20,7 @@ if [[ -n ${LIBRARY-} ]]; then
     ln -s "$LIBRARY" source
     patience=300
 else
-    for n in 86{0..5}{1,2}; do document source "$n" 20; done
+    for n in {8600..8659}; do document source "$n" 20; done
 fi
 terminal() { tmux -f /dev/null -S socket "$@"; }
 daemons=("$(terminal new-session -d -s idle -P -F '#{pid}' cat)")
