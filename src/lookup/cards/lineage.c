@@ -60,6 +60,12 @@ void lineage_add(struct lineage *l, uint32_t obsolete, uint32_t successor)
 
 void lineage_add_all(struct lineage *l, const struct lineage *others)
 {
+    /* Copy the sorted arrays, since inserting the steps one at a time takes quadratic time. */
+    if (l->steps[LINEAGE_LATER] == NULL && others->count > 0) {
+        l->has_failed |= lineage_unpack(l, lineage_packed(others, LINEAGE_LATER),
+                                        lineage_packed(others, LINEAGE_EARLIER)) != DI_OK;
+        return;
+    }
     for (size_t i = 0; i < others->count; i++)
         lineage_add(l, others->steps[LINEAGE_LATER][i].from, others->steps[LINEAGE_LATER][i].to);
 }
