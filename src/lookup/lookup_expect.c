@@ -21,13 +21,46 @@ void lookup_expect(struct lookup *c, enum lookup_expectation what, const uint32_
             e->rfcs[e->count++] = rfcs[i];
 }
 
+static void free_expected(struct expected_rfcs *e)
+{
+    free(e->rfcs);
+    number_set_fini(&e->members);
+    *e = (struct expected_rfcs){0};
+}
+
 void lookup_forget_expected(struct lookup *c)
 {
-    for (struct expected_rfcs *e = c->expected; e < c->expected + LOOKUP_EXPECTATIONS; e++) {
-        free(e->rfcs);
-        number_set_fini(&e->members);
-        *e = (struct expected_rfcs){0};
+    for (size_t i = 0; i < LOOKUP_EXPECTATIONS; i++)
+        free_expected(&c->expected[i]);
+}
+
+static const struct lineage *find_longest_lineage(const struct remote_peers *o)
+{
+    const struct lineage *longest = &o->items[0].holdings.lineage;
+    for (const struct remote_peer *p = o->items; p < o->items + o->count; p++)
+        if (p->holdings.lineage.count > longest->count)
+            longest = &p->holdings.lineage;
+    return longest;
+}
+
+void lookup_expect_successors(struct lookup *c)
+{
+    struct expected_rfcs before = c->expected[LOOKUP_EXPECT_INFO];
+    if (c->remote == NULL || before.has_successors)
+        return;
+    const struct lineage *lineage = find_longest_lineage(c->remote);
+    c->expected[LOOKUP_EXPECT_INFO] = (struct expected_rfcs){.has_successors = true};
+    for (size_t i = 0; i < before.count; i++) {
+        const uint32_t *rfc = &before.rfcs[i];
+        struct number_set later = {0};
+        lineage_list_direct(lineage, *rfc, LINEAGE_LATER, &later);
+        later.count = DI_MIN(later.count, (size_t)INFO_CHANGES_MAX);
+        lineage_find_current(lineage, *rfc, &later);
+        lookup_expect(c, LOOKUP_EXPECT_INFO, rfc, 1);
+        lookup_expect(c, LOOKUP_EXPECT_INFO, later.numbers, later.count);
+        number_set_fini(&later);
     }
+    free_expected(&before);
 }
 
 /* Returns e->count if the RFC is not expected. */

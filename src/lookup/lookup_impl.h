@@ -48,6 +48,7 @@ struct expected_rfcs {
     uint32_t *rfcs; /* in the order in which they will probably be needed */
     size_t count, cap;
     struct number_set members;
+    bool has_successors; /* lookup_expect_successors has run */
 };
 
 struct stored_text {
@@ -156,6 +157,11 @@ size_t lookup_take_expected(struct lookup *c, enum lookup_expectation what, uint
                             uint32_t *out, size_t max);
 /* Makes the next request for this RFC's page include the expected ones. There must be peers. */
 void lookup_plan_pages(struct lookup *c, enum page_kind kind, uint32_t rfc);
+/*
+ * Expects the info of the successors of each RFC whose info is expected, as far as the peers have
+ * named them in their holdings. Only the first call has an effect.
+ */
+void lookup_expect_successors(struct lookup *c);
 void lookup_forget_expected(struct lookup *c);
 
 /* ---- lookup_library.c ----------------------------------------------------------------------- */

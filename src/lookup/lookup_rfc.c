@@ -266,6 +266,7 @@ static enum di_err add_changes(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct number_set *direct = &doc->info.related_rfcs[INFO_OBSOLETED_BY];
     const struct number_set *current = &doc->info.related_rfcs[INFO_CURRENT];
+    lookup_expect_successors(c); /* the other announced RFCs will need the same */
     lookup_expect(c, LOOKUP_EXPECT_INFO, direct->numbers,
                   DI_MIN(direct->count, (size_t)INFO_CHANGES_MAX));
     /* Callers show the titles of these. */
