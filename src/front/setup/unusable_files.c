@@ -32,7 +32,7 @@ void unusable_files_report(struct events *e, const char *dir)
 
     if (library_has_usable_text(dir))
         return;
-    const enum di_err err = library_review(dir, NULL, record_unusable, &r, &offer);
+    const enum di_err err = library_review(dir, NULL, NULL, record_unusable, &r, &offer);
 
     if (err != DI_OK && err != DI_NOT_FOUND)
         events_info(e, "p2pdi: cannot read %s: %s", dir, state_dir_error_text(dir, err));
@@ -57,7 +57,7 @@ bool unusable_files_find(const char *library, const char *name, char why[UNUSABL
 {
     struct unusable_files r = {.wanted_name = name};
     struct library_offer_counts offer;
-    const enum di_err err = library_review(library, name, record_unusable, &r, &offer);
+    const enum di_err err = library_review(library, NULL, name, record_unusable, &r, &offer);
 
     memcpy(why, r.example_why, sizeof r.example_why);
     return err == DI_OK && r.count > 0;

@@ -37,11 +37,15 @@ reads_little status
 has counted.log 'errata.json, dated'
 start_rs rs
 reads_little doctor --rs "$rs" --listen :0
+rm rfcs/rfc2.txt # `library` reads every text
+reads_little library
 
 touch -r rfcs/errata.json mtime
 printf x | dd of=rfcs/errata.json conv=notrunc status=none
 touch -r mtime rfcs/errata.json
 expect 0 damaged status "${mine[@]}"
 has damaged.log 'no usable errata.json'
+expect 0 unshared library "${mine[@]}"
+has unshared.log 'errata.json: '
 expect 0 repair update --from stick --search=no 1 "${mine[@]}"
 cmp {stick,rfcs}/errata.json

@@ -5,6 +5,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/state/libraries.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
@@ -54,9 +55,14 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
     struct excluded_files l = {0};
     struct buf out;
     struct library_offer_counts offer;
+    char cache_dir[STATE_PATH_SIZE];
+    const char *state = options_text(w->options, OPT_STATE);
+    const bool has_cache =
+        state != NULL && state_library_path(state, w->library, cache_dir) == DI_OK;
 
     buf_init(&out, EVENTS_RESULT_MAX);
-    enum di_err err = library_review(w->library, NULL, add_excluded_file, &l, &offer);
+    enum di_err err = library_review(w->library, has_cache ? cache_dir : NULL, NULL,
+                                     add_excluded_file, &l, &offer);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), compare_by_name);
     for (size_t i = 0; i < l.count; i++) {
