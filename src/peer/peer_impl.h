@@ -12,7 +12,7 @@
  *                     Held while a long index is decoded and merged into the other modules.
  *     copies          is held during an entire check of the copies, which calls the other modules.
  *     saved_queue     is held while the queue's file is written.
- *     seeker          precedes the lock of downloads.
+ *     seeker          precedes the locks of downloads and neighbours.
  *     companion_sync  precedes the lock of companions. So does its store_lock, which is held while
  *                     a downloaded companion is checked and written.
  *     notify_lock     of neighbours precedes the locks of registrar, neighbours and downloads.

@@ -64,7 +64,7 @@ struct seeker {
     bool should_stop;
 };
 
-static void on_first_index(void *arg);
+static void reconsider_polls(void *arg);
 
 enum di_err seeker_new(struct query_context *queries, struct seeker **out)
 {
@@ -73,7 +73,7 @@ enum di_err seeker_new(struct query_context *queries, struct seeker **out)
         return DI_NOMEM;
     enum di_err err = net_waker_new(&s->poll_waker);
     if (err == DI_OK)
-        err = polls_new(queries, &s->polls);
+        err = polls_new(queries, reconsider_polls, s, &s->polls);
     if (err != DI_OK) {
         net_waker_free(s->poll_waker);
         free(s);
@@ -81,7 +81,7 @@ enum di_err seeker_new(struct query_context *queries, struct seeker **out)
     }
     s->queries = queries;
     s->rounds = (struct rounds){.queries = queries, .polls = s->polls, .pause_us = ROUND_EVERY_US};
-    queries->on_first_index = on_first_index;
+    queries->on_first_index = reconsider_polls;
     queries->arg = s;
     lock_init(&s->lock);
     cond_init(&s->changed);
@@ -117,7 +117,8 @@ void seeker_wake(struct seeker *s)
     lock_release(&s->lock);
 }
 
-static void on_first_index(void *arg)
+/* Called when a neighbour has sent its first index, or the named holder's poll has failed. */
+static void reconsider_polls(void *arg)
 {
     struct seeker *s = arg;
     lock_acquire(&s->lock);
@@ -328,7 +329,9 @@ static bool serves_only_queue_locked(const struct seeker *s)
 /* Are the other peers of no use, because one named holder delivers everything? Sets *holder. */
 static bool needs_one_holder_locked(const struct seeker *s, struct addr *holder)
 {
-    return serves_only_queue_locked(s) && downloads_get_named_holder(s->queries->downloads, holder);
+    return serves_only_queue_locked(s) &&
+           downloads_get_named_holder(s->queries->downloads, holder) &&
+           neighbours_is_responsive(s->queries->neighbours, holder);
 }
 
 /* Are only a few documents wanted, with no other reason to request full indexes? */
