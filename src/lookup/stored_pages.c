@@ -4,12 +4,12 @@
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/number_set.h"
 #include "p2pdi/common/client/http_pages.h"
+#include "p2pdi/lookup/results/notes_batch.h"
 
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FEW_PAGES 16
+#define FEW_PAGES 16 /* so many pipelined requests are a small burden for any peer */
 
 void page_kind_write_path(enum page_kind kind, uint32_t rfc, char out[REMOTE_PATH_SIZE])
 {
@@ -91,28 +91,12 @@ static enum di_err fetch_pipelined(struct stored_pages *s, const struct page_pla
 
 /* ---- one request for many notes -------------------------------------------------------------- */
 
-static int append_json(const char *bytes, size_t len, void *out)
+static void store_notes(void *pages, uint32_t rfc, struct slice notes)
 {
-    buf_append(out, bytes, len);
-    return 0;
-}
-
-/* Stores each object of the response as the page of its RFC, if that RFC was requested. */
-static void store_notes(struct stored_pages *s, const struct number_set *rfcs, struct slice json)
-{
-    json_t *root = json_loadb(json.p, json.n, 0, NULL);
-    const json_t *list = json_object_get(root, "notes");
-    for (size_t i = 0; i < json_array_size(list) && i < rfcs->count; i++) {
-        const json_t *notes = json_array_get(list, i);
-        struct buf body;
-        buf_init(&body, PAGE_RESPONSE_MAX);
-        if (json_integer_value(json_object_get(notes, "rfc")) == rfcs->numbers[i] &&
-            json_dump_callback(notes, append_json, &body, JSON_COMPACT) == 0)
-            store_page(s, PAGE_KIND_NOTES, rfcs->numbers[i], buf_status(&body), &body);
-        else
-            buf_fini(&body);
-    }
-    json_decref(root);
+    struct buf body;
+    buf_init(&body, PAGE_RESPONSE_MAX);
+    buf_append(&body, notes.p, notes.n);
+    store_page(pages, PAGE_KIND_NOTES, rfc, buf_status(&body), &body);
 }
 
 static enum di_err fetch_notes_batch(struct stored_pages *s, const struct page_plan *plan,
@@ -129,7 +113,7 @@ static enum di_err fetch_notes_batch(struct stored_pages *s, const struct page_p
     number_set_format(&rfcs, &path);
     const enum di_err err = oneshot_page(client, peer, buf_slice(&path), deadline_us, &response);
     if (err == DI_OK)
-        store_notes(s, &rfcs, buf_slice(&response));
+        notes_batch_split(buf_slice(&response), &rfcs, store_notes, s);
     buf_fini(&response);
     buf_fini(&path);
     number_set_fini(&rfcs);

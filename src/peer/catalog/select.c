@@ -9,7 +9,7 @@
 #include "p2pdi/common/wire/message.h"
 #include "p2pdi/library/companion/trust.h"
 #include "p2pdi/peer/catalog/catalog.h"
-#include "p2pdi/rfc/cite/range_index.h"
+#include "p2pdi/peer/catalog/range_index.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -10,6 +10,7 @@
 
 #include "p2pdi/common/state/state.h"
 #include "p2pdi/lookup/lookup.h"
+#include "p2pdi/lookup/lookup_cache.h"
 
 /* Callbacks that let a full-screen view announce a long wait, and let the user cancel it. */
 struct lookup_session_view {

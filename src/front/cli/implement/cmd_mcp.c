@@ -9,8 +9,6 @@
 #include "p2pdi/front/setup/signed_list.h"
 #include "p2pdi/front/setup/user_library.h"
 
-#include "p2pdi/lookup/lookup_cache.h"
-
 #include <errno.h>
 #include <poll.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /* Sorts and merges ranges of RFC numbers for a binary search. Pure. */
-#include "p2pdi/rfc/cite/range_index.h"
+#include "p2pdi/peer/catalog/range_index.h"
 
 #include "p2pdi/common/base/minmax.h"
 

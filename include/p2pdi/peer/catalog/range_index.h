@@ -1,6 +1,6 @@
 /* Finds numbers quickly in a long list of ranges, which may be in any order and may overlap. Pure. */
-#ifndef P2PDI_RFC_RANGE_INDEX_H
-#define P2PDI_RFC_RANGE_INDEX_H
+#ifndef P2PDI_CATALOG_RANGE_INDEX_H
+#define P2PDI_CATALOG_RANGE_INDEX_H
 
 #include "p2pdi/rfc/cite/rfc_set.h"
 

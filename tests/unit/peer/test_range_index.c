@@ -1,7 +1,7 @@
 /* Does the index find exactly the numbers of its ranges? */
 #include "../../support/test.h"
 
-#include "p2pdi/rfc/cite/range_index.h"
+#include "p2pdi/peer/catalog/range_index.h"
 
 TEST(ranges_may_be_in_any_order_and_may_overlap)
 {
