@@ -12,15 +12,19 @@ static bool starts_with_any(struct slice s, const char *set)
     return s.n > 0 && strchr(set, user_text_peek_ascii(s, &len)) != NULL;
 }
 
-/* Strips a comment that follows white space, and trims both ends. */
-static struct slice strip_comment(struct slice s)
+/*
+ * Strips a comment that follows white space, and trims both ends. With keeps_numbers, "#" starts no
+ * comment if a digit follows it.
+ */
+static struct slice strip_comment(struct slice s, bool keeps_numbers)
 {
     bool after_space = false;
     size_t len = 0;
 
     for (size_t at = 0; at < s.n; at += len) {
         char c = user_text_peek_ascii((struct slice){s.p + at, s.n - at}, &len);
-        if (after_space && strchr("#;", c) != NULL)
+        const bool is_number = c == '#' && at + len < s.n && text_is_digit(s.p[at + len]);
+        if (after_space && strchr("#;", c) != NULL && !(keeps_numbers && is_number))
             s.n = at;
         after_space = strchr(USER_TEXT_SPACES, c) != NULL;
     }
@@ -43,7 +47,7 @@ static bool find_quoted(struct slice s, struct slice *out, struct slice *trailin
         *out = (struct slice){s.p + first, at - first};
         if (after.n == 0 || starts_with_any(after, "#;"))
             return true;
-        after = strip_comment(after);
+        after = strip_comment(after, false);
         *trailing = (struct slice){s.p + at + len, (size_t)(after.p + after.n - s.p) - at - len};
     }
     return false;
@@ -65,8 +69,11 @@ static enum config_line_kind parse_value(char *text, char **value)
     struct slice quoted = trimmed, trailing = {0};
 
     if (!starts_with_any(trimmed, "\"'")) {
-        *value = nul_terminate_slice(text, strip_comment(slice_of(text)));
-        return CONFIG_SETTING;
+        const struct slice shorter = strip_comment(slice_of(text), false);
+        const struct slice longer = strip_comment(slice_of(text), true);
+
+        *value = nul_terminate_slice(text, longer);
+        return longer.n > shorter.n ? CONFIG_AMBIGUOUS : CONFIG_SETTING;
     }
     const bool is_valid = find_quoted(trimmed, &quoted, &trailing);
 
@@ -95,10 +102,16 @@ enum config_line_kind config_line_next(char **text, char **key, char **value)
     return parse_value(equals + 1, value);
 }
 
+void config_strip_comment(char *value)
+{
+    /* The value is trimmed, so a "#" at its start followed white space. */
+    value[value[0] == '#' ? 0 : strip_comment(slice_of(value), false).n] = '\0';
+}
+
 void config_append_value(struct buf *out, const char *value)
 {
     struct slice s = slice_of(value);
-    bool plain = s.n > 0 && !starts_with_any(s, "\"'#;") && slice_equal(strip_comment(s), s);
+    bool plain = s.n > 0 && !starts_with_any(s, "\"'#;") && slice_equal(strip_comment(s, false), s);
 
     if (plain)
         buf_append_str(out, value);
