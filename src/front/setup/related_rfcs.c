@@ -55,6 +55,23 @@ bool related_has_series(struct slice line)
     return next_series(&line, &before, &(struct briefs_query){0});
 }
 
+void related_parse_typed(struct slice line, struct batch_command *out)
+{
+    char why[BATCH_WHY_SIZE];
+    const char *hint = NULL;
+    struct slice before;
+    struct buf text;
+    buf_init(&text, 2 * line.n + 1);
+    /* A range keeps the line valid wherever the series stood, and names no single RFC. */
+    while (next_series(&line, &before, &(struct briefs_query){0}))
+        buf_printf(&text, "%.*s 1-2 ", (int)before.n, before.p);
+    buf_append(&text, line.p, line.n);
+    if (batch_command_parse(buf_slice(&text), out, why, &hint) != DI_OK ||
+        buf_status(&text) != DI_OK)
+        out->count = 0;
+    buf_fini(&text);
+}
+
 struct series_expansion {
     struct slice line;
     struct buf *out;
@@ -117,6 +134,8 @@ void related_report_absent(struct cmd_context *w, struct peer *peer, struct even
 }
 
 /* ---- references ------------------------------------------------------------------------------ */
+
+static const struct batch_command nothing; /* what the user typed of the references */
 
 struct citing_rfcs {
     const struct batch_command *request;
@@ -189,7 +208,7 @@ enum di_err related_collect_references(const struct cmd_context *w, struct peer 
                                            .state_dir = options_text(w->options, OPT_STATE)},
                    &c);
     *out = (struct batch_command){.verb = BATCH_GET,
-                                  .is_generated = true,
+                                  .typed = &nothing,
                                   .is_serial = requested->is_serial,
                                   .peer_name = requested->peer_name};
     peer_walk_index(peer, collect_citing_rfc, &citing);

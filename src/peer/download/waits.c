@@ -5,7 +5,9 @@
  */
 #include "p2pdi/peer/download/waits.h"
 
+#include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/library/store/library.h"
 
 #include <stdlib.h>
 
@@ -16,6 +18,7 @@ struct waits {
     struct cond changed_cond;
     struct get_wait *waiters; /* the waiting jobs; `lock` guards this field and those below */
     uint64_t cancel_count;    /* how often the user has cancelled all downloads */
+    size_t handover_count;    /* documents that download threads are handing to the library */
 };
 
 enum di_err waits_new(struct peer_env *env, struct waits **out)
@@ -77,7 +80,7 @@ bool waits_is_named(struct waits *s, uint32_t rfc)
     bool is_named = false;
     lock_acquire(&s->lock);
     for (const struct get_wait *w = s->waiters; w != NULL && !is_named; w = w->next)
-        is_named = w->typed_request != NULL && select_request_names(w->typed_request, rfc);
+        is_named = select_request_names(&w->typed_request, rfc);
     lock_release(&s->lock);
     return is_named;
 }
@@ -298,8 +301,41 @@ void wait_fill_missing_ranges(struct get_wait *w)
     numbers_fini(&w->failed_rfcs);
 }
 
+bool waits_begin_handover(struct waits *s)
+{
+    lock_acquire(&s->lock);
+    const bool is_allowed = !stop_is_requested(&s->env->stop);
+    if (is_allowed)
+        s->handover_count++;
+    lock_release(&s->lock);
+    return is_allowed;
+}
+
+void waits_end_handover(struct waits *s)
+{
+    lock_acquire(&s->lock);
+    if (--s->handover_count == 0 && stop_is_requested(&s->env->stop))
+        cond_broadcast(&s->changed_cond);
+    lock_release(&s->lock);
+}
+
+/* Waits until a stopping peer has stored and reported its last document. */
+static void await_last_document(struct waits *s)
+{
+    lock_acquire(&s->lock);
+    while (s->handover_count > 0)
+        cond_wait(&s->changed_cond, &s->lock);
+    lock_release(&s->lock);
+    const int64_t start_us = clock_mono_us();
+    library_flush(s->env->library);
+    /* A slow disk must not use up the time for leaving the network. */
+    s->env->stop.deadline_us += clock_mono_us() - start_us;
+}
+
 void waits_remove(struct waits *s, struct get_wait *w)
 {
+    if (stop_is_requested(&s->env->stop))
+        await_last_document(s);
     lock_acquire(&s->lock);
     struct get_wait **at = &s->waiters;
     while (*at != NULL && *at != w)

@@ -38,6 +38,16 @@ cmp {b.rfcs,team}/rfc8602.txt
 cmp {b.rfcs,team}/rfc8603.txt
 [[ -s team/.p2pdi/replaced/rfc8602.txt.1 ]] || fail 'no backup'
 
+# A series is no number either, but a number beside it is.
+fill_team
+{
+    printf '\n   (CREATED ON: 01/02/2026.)\n\n'
+    printf '%s A Title. A. Author. May 2019. (Format: TXT) (Also BCP14) (Status: UNKNOWN)\n\n' 8602 8603
+} >team/rfc-index.txt
+expect 1 series get bcp14 8603 8604 "${team[@]}"
+has series.err 'BCP 14 is RFC 8602, 8603' '(8602)' unreadable
+[[ $(cd team && find . -maxdepth 1 -size +0 -perm 0) == ./rfc8602.txt ]] || fail "$(ls -lAR team)"
+
 fill_team
 for range in '' 8601-8607; do
     expect 1 update update $range --from b.rfcs --share team --search=no

@@ -96,10 +96,11 @@ struct batch_command {
     bool may_fail;            /* prefixed with "-": a failure does not stop the script */
     struct rfc_range *ranges; /* the RFCs of `get` or `cancel`; batch_command_fini frees them */
     size_t count, cap;
-    bool is_all;       /* the command is `get all`, `get missing` or `cancel all` */
-    bool is_serial;    /* `get ... serial`: download one RFC at a time */
-    bool is_off;       /* the command is `sync off` or `tunnel off` */
-    bool is_generated; /* the program, not the user, chose the RFCs of `get` */
+    bool is_all;    /* the command is `get all`, `get missing` or `cancel all` */
+    bool is_serial; /* `get ... serial`: download one RFC at a time */
+    bool is_off;    /* the command is `sync off` or `tunnel off` */
+    /* If the program chose any RFCs of `get`: a command with only those that the user typed. */
+    const struct batch_command *typed;
     struct slice
         peer_name;        /* the PEER of `get ... from PEER` or `rfcquery PEER`; empty: any peer */
     struct slice pattern; /* the PATTERN of `index`; empty: list everything */

@@ -14,6 +14,11 @@
 
 /* Does the line name a series, such as "bcp14" or "STD 97"? */
 bool related_has_series(struct slice line);
+/*
+ * Parses a `get` line for the single numbers that it has besides its series. Only the ranges of
+ * `out` are valid. Always call batch_command_fini.
+ */
+void related_parse_typed(struct slice line, struct batch_command *out);
 /* Appends the line, replacing each series with the numbers of its RFCs. Reports any failure. */
 enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, struct slice line,
                                     struct buf *out) DI_MUST_CHECK;

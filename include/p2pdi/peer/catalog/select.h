@@ -44,7 +44,9 @@ struct get_request {
     bool has_from;
     struct addr from; /* the only peer to download from, if has_from is set */
     bool is_serial;
-    bool is_typed; /* the user chose each single number, so it may replace an unreadable file */
+    /* What the user typed. Only a single number among these may replace an unreadable file. */
+    const struct rfc_range *typed_ranges;
+    size_t typed_count;
     enum get_origin origin;
     /*
      * Decides whether the job succeeded, which PEER_EV_COMPLETE reports as `ok`. Called once, just
