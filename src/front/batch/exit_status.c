@@ -15,22 +15,41 @@ static struct phrase format_cannot_download(const struct rfc_summary *rfcs)
     return phrase("cannot download RFC%s %s", rfcs->count == 1 ? "" : "s", format_rfcs(rfcs).text);
 }
 
+/* Does the signed list exclude everything that was requested, and the library have none of it? */
+static bool is_whole_request_unlisted(const struct exit_status_input *g)
+{
+    const struct signed_list_status *list = &g->snapshot->signed_list;
+
+    return list->is_strict && list->is_complete && !g->snapshot->holds_any_requested &&
+           !g->request->wants_all && g->request->range_count > 0;
+}
+
+static void report_unlisted(const struct exit_status_input *g, struct exit_status_result *v,
+                            const char *what, bool is_one)
+{
+    const struct phrase why =
+        phrase("%s not on %s", is_one ? "it is" : "they are", describe_signed_list(g).text);
+
+    add_failure(v, CLI_EXIT_NOBODY, what, why.text,
+                g->in_dashboard ? "restart this peer with --unlisted"
+                                : "run the same command with --unlisted");
+}
+
 /*
  * Reports RFCs that are not on the signed list. This is an error only if the user requested them by
- * number.
+ * number, or requested nothing else.
  */
 static void check_unlisted_rfcs(const struct exit_status_input *g, struct exit_status_result *v)
 {
     const struct signed_list_status *list = &g->snapshot->signed_list;
 
     if (list->unlisted.count > 0) {
-        const struct phrase why =
-            phrase("%s not on %s", list->unlisted.count == 1 ? "it is" : "they are",
-                   describe_signed_list(g).text);
+        report_unlisted(g, v, format_cannot_download(&list->unlisted).text,
+                        list->unlisted.count == 1);
+    } else if (is_whole_request_unlisted(g)) {
+        const struct phrase ranges = format_ranges(g->request->ranges, g->request->range_count);
 
-        add_failure(v, CLI_EXIT_NOBODY, format_cannot_download(&list->unlisted).text, why.text,
-                    g->in_dashboard ? "restart this peer with --unlisted"
-                                    : "run the same command with --unlisted");
+        report_unlisted(g, v, phrase("cannot download RFCs %s", ranges.text).text, false);
     } else if (list->unlisted_offer_count > 0) {
         const struct phrase line =
             phrase("skipped %zu RFC%s not on %s; use --unlisted to download unlisted RFCs",
@@ -71,6 +90,11 @@ static bool was_server_out_of_tunnels(const struct silent_peers *silent)
     return false;
 }
 
+static bool may_silent_peer_have_wanted(const struct silent_peers *silent)
+{
+    return silent->unresponsive.count > 0 || silent->firewalled.rfcs.count > 0;
+}
+
 /* Would --tunnel help a silent peer that may have a wanted RFC? */
 static bool would_tunnel_help(const struct silent_peers *silent)
 {
@@ -82,15 +106,13 @@ static bool would_tunnel_help(const struct silent_peers *silent)
 static bool has_found_nothing(const struct exit_status_input *g)
 {
     const struct peer_result *r = &g->snapshot->result;
-    const struct silent_peers *silent = &g->snapshot->unreached.silent;
 
     if (g->snapshot->holds_any_requested || r->no_holder_count < r->failed_count ||
-        was_server_out_of_tunnels(silent))
+        may_silent_peer_have_wanted(&g->snapshot->unreached.silent))
         return false;
     if (r->failed_count > 0)
         return true;
-    if (g->request->wants_all || r->has_cancelled_docs || silent->unresponsive.count > 0 ||
-        silent->firewalled.rfcs.count > 0)
+    if (g->request->wants_all || r->has_cancelled_docs || is_whole_request_unlisted(g))
         return false;
     if (g->snapshot->signed_list.unlisted.count > 0 &&
         !g->snapshot->unreached.may_be_incomplete) /* peers are never asked for unlisted RFCs */
@@ -110,9 +132,7 @@ static void report_nothing_found(const struct exit_status_input *g, struct exit_
         why = "the specified peer is not responding";
     else if (g->request->has_from)
         why = "the specified peer does not have the requested RFCs in text format";
-    if (would_tunnel_help(&g->snapshot->unreached.silent))
-        hint = peers_hint(g, true);
-    else if (g->in_dashboard)
+    if (g->in_dashboard)
         hint = phrase("press 2 and then \\ to search the known RFCs");
     else if (is_single_rfc(g->request)) /* `p2pdi ls N` also lists formats other than text */
         hint = phrase("p2pdi ls %" PRIu32, g->request->ranges[0].first);
@@ -148,6 +168,9 @@ static void report_failed_downloads(const struct exit_status_input *g, struct ex
     else if (g->request->has_from)
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text, "the specified peer did not send the files",
                     hint.text);
+    else if (r->no_holder_count == r->failed_count && may_silent_peer_have_wanted(silent))
+        add_failure(v, CLI_EXIT_INCOMPLETE, what.text,
+                    "no reachable peer has them, but a peer that is not responding may", hint.text);
     else
         add_failure(v, CLI_EXIT_INCOMPLETE, what.text,
                     "no peer has them, or every download attempt failed", hint.text);

@@ -25,13 +25,13 @@ eventually shows rs " 2  ${outer[ben]}"
 
 screen send -t ben T
 eventually shows ben 'bypassing your firewall? (y/n)'
-with_factor 1 gets 4 hub 8602
+with_factor 1 gets 1 hub 8602
 screen send -t ben y
 eventually shows ben 'reachable via tunnel'
 gets 0 hub 8602
 screen send -t ben T
 eventually shows ben 'unreachable: press T'
-with_factor 1 gets 4 hub 8602
+with_factor 1 gets 1 hub 8602
 
 echo 'an isolating Wi-Fi'
 host carl isolated
