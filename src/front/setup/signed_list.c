@@ -1,4 +1,4 @@
-/* Applies --trust to the process, and finds files that are not signed yet. Main thread. */
+/* Applies --trust to the process, and finds files that the list does not cover. Main thread. */
 #include "p2pdi/front/setup/signed_list.h"
 
 #include "p2pdi/front/setup/setup.h"
@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define LISTED_NAMES_MAX 3 /* unsigned files listed by name in a warning */
+#define LISTED_NAMES_MAX 3 /* files listed by name in a warning */
 
 /* Loads the library's signed list if --trust is set. The library may be NULL or not exist yet. */
 static void load_list(const char *library)
@@ -98,61 +98,92 @@ void signed_list_print_file_state(struct events *e, const char *state, uint32_t 
 
 /* ---- unsigned files -------------------------------------------------------------------------- */
 
-struct unsigned_files {
-    struct sums *list;
+struct file_names {
     size_t count;
-    char names[LISTED_NAMES_MAX * (SUMS_NAME_SIZE + 2)];
+    char text[LISTED_NAMES_MAX * (SUMS_NAME_SIZE + 2) + sizeof "..."];
 };
 
-static bool record_if_unsigned(void *arg, const struct survey_entry *f)
+struct list_comparison {
+    struct sums *list;
+    struct file_names differing, unsigned_files;
+};
+
+static void add_file_name(struct file_names *names, uint32_t file)
 {
-    struct unsigned_files *u = arg;
-    const struct sha256 *listed = sums_find(u->list, f->file_number);
+    const size_t len = strlen(names->text);
+    char name[SUMS_NAME_SIZE] = "...";
+
+    if (++names->count <= LISTED_NAMES_MAX)
+        sums_format_name(file, name);
+    if (names->count <= LISTED_NAMES_MAX + 1)
+        snprintf(names->text + len, sizeof(names->text) - len, "%s%s", len > 0 ? ", " : "", name);
+}
+
+/* Is the file a companion in another edition than the listed one? An RFC never changes. */
+static bool is_other_edition(const struct sums *list, const struct survey_entry *f)
+{
+    if (f->file_number < SUMS_COMPANION(0))
+        return false;
+    const struct companion_edition listed = list->editions[f->file_number - SUMS_COMPANION(0)];
+
+    return listed.date_s != f->edition.date_s || listed.entry_count != f->edition.entry_count;
+}
+
+static bool compare_file(void *arg, const struct survey_entry *f)
+{
+    struct list_comparison *c = arg;
+    const struct sha256 *listed = sums_find(c->list, f->file_number);
     const bool can_be_signed =
         f->err == DI_OK && (f->file_number < SUMS_COMPANION(0) || f->problem == NULL);
-    const bool is_unsigned = can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256));
-    char name[SUMS_NAME_SIZE];
 
-    if (is_unsigned)
-        u->count++;
-    if (is_unsigned && u->count <= LISTED_NAMES_MAX) {
-        const size_t len = strlen(u->names);
+    if (can_be_signed && (listed == NULL || !sha256_equal(listed, &f->sha256))) {
+        const bool is_new = listed == NULL || is_other_edition(c->list, f);
 
-        sums_format_name(f->file_number, name);
-        snprintf(u->names + len, sizeof(u->names) - len, "%s%s", len > 0 ? ", " : "", name);
+        add_file_name(is_new ? &c->unsigned_files : &c->differing, f->file_number);
     }
     return signals_exit_code() == 0;
 }
 
-bool signed_list_has_unsigned_files(const char *dir, char what[SIGNED_LIST_WHAT_SIZE])
+static void describe_files(const struct file_names *names, const char *one, const char *several,
+                           char out[SIGNED_LIST_WHAT_SIZE])
 {
-    struct unsigned_files u = {0};
+    const bool is_one = names->count == 1;
+
+    if (names->count > 0)
+        snprintf(out, SIGNED_LIST_WHAT_SIZE, "%zu %s, so peers using --trust will reject %s: %s",
+                 names->count, is_one ? one : several, is_one ? "it" : "them", names->text);
+}
+
+struct signed_list_findings signed_list_compare_library(const char *dir)
+{
+    struct signed_list_findings found = {};
+    struct list_comparison c = {0};
     const int dir_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (dir_fd < 0)
-        return false;
-
-    const bool has_some = sums_read(dir_fd, &u.list) == NULL &&
-                          library_survey(dir, dir_fd, record_if_unsigned, &u) == DI_OK &&
-                          u.count > 0;
-
-    const char *subject = u.count == 1 ? "file is" : "files are";
-    const char *object = u.count == 1 ? "it" : "them";
-    snprintf(what, SIGNED_LIST_WHAT_SIZE,
-             "%zu %s not signed yet, so peers using --trust will reject %s: %s%s", u.count, subject,
-             object, u.names, u.count > LISTED_NAMES_MAX ? ", ..." : "");
-    sums_unref(u.list);
+        return found;
+    if (sums_read(dir_fd, &c.list) == NULL &&
+        library_survey(dir, dir_fd, compare_file, &c) == DI_OK) {
+        describe_files(&c.differing, "file differs from the signed list",
+                       "files differ from the signed list", found.differing);
+        describe_files(&c.unsigned_files, "file is not signed yet", "files are not signed yet",
+                       found.unsigned_files);
+    }
+    sums_unref(c.list);
     (void)close(dir_fd);
-    return has_some;
+    return found;
 }
 
 void signed_list_remind_to_sign(const struct cmd_context *w)
 {
-    char what[SIGNED_LIST_WHAT_SIZE];
+    if (trust_is_on() && !options_flag(w->options, OPT_UNLISTED))
+        return;
+    const struct signed_list_findings found = signed_list_compare_library(w->library);
 
-    if ((!trust_is_on() || options_flag(w->options, OPT_UNLISTED)) &&
-        signed_list_has_unsigned_files(w->library, what))
-        log_write(LOG_WARN, "%s; run " SIGNED_LIST_SIGN_HINT, what);
+    if (found.differing[0] != '\0')
+        log_write(LOG_WARN, "%s; " SIGNED_LIST_REPAIR_HINT, found.differing);
+    if (found.unsigned_files[0] != '\0')
+        log_write(LOG_WARN, "%s; run " SIGNED_LIST_SIGN_HINT, found.unsigned_files);
 }
 
 const char *signed_list_get(int dir_fd, struct sums **out, bool *is_trusted)

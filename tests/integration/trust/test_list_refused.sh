@@ -20,7 +20,7 @@ has_not doctor.log signed
 echo more >>a.rfcs/rfc8602.txt
 document a.rfcs 8603
 doctor --share a.rfcs
-has doctor.log '2 files are not signed yet' 'rfc8602.txt, rfc8603.txt' 'p2pdi sign'
+has doctor.log '1 file is not signed yet' 'it: rfc8603.txt' 'p2pdi sign' '1 file differs from the signed list' 'it: rfc8602.txt'
 : >a.rfcs/SHA256SUMS.sig
 doctor --share a.rfcs
 has doctor.log 'SHA256SUMS.sig is empty'

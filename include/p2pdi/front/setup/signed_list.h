@@ -26,14 +26,19 @@ void signed_list_print_file_state(struct events *e, const char *state, uint32_t 
 
 #define SIGNED_LIST_WHAT_SIZE 256
 #define SIGNED_LIST_SIGN_HINT "p2pdi sign (if you are the library's signer)"
+#define SIGNED_LIST_REPAIR_HINT                                                                    \
+    "replace a damaged file with `p2pdi update NUMBER --from SOURCE`, using an intact source"
+
+/* Messages with the first few names. A message is empty if there are no such files. */
+struct signed_list_findings {
+    char differing[SIGNED_LIST_WHAT_SIZE];      /* listed with another hash, so possibly damaged */
+    char unsigned_files[SIGNED_LIST_WHAT_SIZE]; /* not listed, or new editions of companions */
+};
+
+/* Compares a library with its own signed list. Reads all of its files, unless it has no list. */
+struct signed_list_findings signed_list_compare_library(const char *dir);
 /*
- * Does the library have files that are missing from its signed list, or listed with a different
- * hash? If so, `what` receives a message with the first few names. Reads the whole library, but
- * returns false immediately if there is no list.
- */
-bool signed_list_has_unsigned_files(const char *dir, char what[SIGNED_LIST_WHAT_SIZE]);
-/*
- * Warns about unsigned files after an update. Does nothing with --trust but without --unlisted,
+ * Warns about those findings after an update. Does nothing with --trust but without --unlisted,
  * since such an update fetches only signed files.
  */
 void signed_list_remind_to_sign(const struct cmd_context *w);
