@@ -132,6 +132,7 @@ STAGE_TEST(a_standards_track_rfc_of_unknown_level_is_marked_std)
          "mkdir $DIR/holder && printf 'Network Working Group        A. Author\\n"
          "Request for Comments: 90001        Nobody\\nCategory: Standards Track        May 2020\\n"
          "\\n\\n        Sample\\n\\n1.  Introduction\\n' >$DIR/holder/rfc90001.txt"},
+        {SERVER, START, ""},
         {HOLDER, START, "--manual"},
         {HOLDER, HURRY, "90001 Sample *2020 Std "},
         {0},
