@@ -138,7 +138,14 @@ static enum step send_output(struct server_conn *c, struct turn_budget *w)
 
     count_sent(c, w, sent);
     c->is_write_blocked = result == NET_IO_WANTS_WRITE;
-    return result == NET_IO_BROKEN ? STEP_CLOSE : STEP_CONTINUE;
+    if (result == NET_IO_ENDED && !c->is_parked && c->delayed_output.len == 0 &&
+        c->close_mode != CLOSE_MODE_LINGER) {
+        /* A file has become unreadable. A reset could destroy the responses before it. */
+        server_output_fini(&c->out);
+        c->close_mode = CLOSE_MODE_LINGER;
+        return STEP_CONTINUE;
+    }
+    return result == NET_IO_BROKEN || result == NET_IO_ENDED ? STEP_CLOSE : STEP_CONTINUE;
 }
 
 /* ---- reading ---- */
