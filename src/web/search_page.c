@@ -9,15 +9,31 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void put_highlighted(struct buf *out, const struct search_query *q, const char *text)
+static void put_highlighted(struct buf *out, const struct search_query *q, struct slice text)
 {
-    struct slice rest = slice_of(text), found;
-    while (query_find_next_term(q, &rest, &found) != 0) {
-        html_printf(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text), text, (int)found.n,
+    struct slice rest = text, found;
+    for (; query_find_next_term(q, &rest, &found) != 0; text = rest)
+        html_printf(out, "%.*s<mark>%.*s</mark>", (int)(found.p - text.p), text.p, (int)found.n,
                     found.p);
-        text = found.p + found.n;
+    html_printf(out, "%.*s", (int)text.n, text.p);
+}
+
+/* Writes the quotes of a section. If `is_marked`, the best one stands out. */
+static void put_excerpt(struct buf *out, const struct search_query *q, const struct hit_section *s,
+                        bool is_marked)
+{
+    struct hit_excerpt e;
+    hit_join_quotes(s, HIT_QUOTES_ALL, &e);
+    const struct slice best = {e.text + e.best_sentence.offset, e.best_sentence.len};
+    if (!is_marked || best.n == 0) {
+        put_highlighted(out, q, slice_of(e.text));
+        return;
     }
-    html_printf(out, "%s", text);
+    put_highlighted(out, q, (struct slice){e.text, e.best_sentence.offset});
+    html_printf(out, "<strong>");
+    put_highlighted(out, q, best);
+    html_printf(out, "</strong>");
+    put_highlighted(out, q, slice_of(best.p + best.n));
 }
 
 static void put_section_updates(struct buf *out, const struct hit_section *s, bool is_change)
@@ -72,7 +88,7 @@ static void put_section(struct buf *out, const struct search_query *q, const str
         begin_link_to_hit(out, hit->rfc, name, s->snippet + s->best_sentence.offset);
         html_printf(out, "%s</a><br>\n", s->title[0] != '\0' ? s->title : "In the text");
     }
-    put_highlighted(out, q, s->snippet);
+    put_excerpt(out, q, s, s == hit->sections);
     html_printf(out, "</p>\n");
     put_section_updates(out, s, true);
     put_section_updates(out, s, false);

@@ -42,6 +42,8 @@ static void search(struct fulltext *f, struct slice typed)
         check_clean(hit.sections[i].number);
         check_clean(hit.sections[i].title);
         check_clean(hit.sections[i].snippet);
+        for (size_t k = 0; k < hit.sections[i].quote_count; k++)
+            check_clean(hit.sections[i].quotes[k].text);
     }
     scores_fini(&scores);
 }

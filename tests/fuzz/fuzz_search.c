@@ -72,9 +72,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     number_set_fini(&visit.rfcs);
     (void)search_json_read_results(bytes, &results);
     for (size_t i = 0; i < results.count; i++)
-        for (size_t k = 0; k < results.hits[i].section_count; k++)
-            if (strchr(results.hits[i].sections[k].snippet, '\033') != NULL)
+        for (size_t k = 0; k < results.hits[i].section_count; k++) {
+            struct hit_excerpt excerpt;
+            hit_join_quotes(&results.hits[i].sections[k], HIT_QUOTES_ALL, &excerpt);
+            if (strchr(results.hits[i].sections[k].snippet, '\033') != NULL ||
+                strchr(excerpt.text, '\033') != NULL)
                 abort();
+        }
     free(results.hits);
     if (search_json_read_info(bytes, &info) && strchr(info.card.title, '\033') != NULL)
         abort();

@@ -376,13 +376,11 @@ static enum di_err run_diff(struct tool_result *a)
     return write_diff(a);
 }
 
-/*
- * Writes one search hit. The best hit gets an excerpt for every section; other hits get one only
- * for their first section.
- */
-static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit, bool is_best)
+/* Writes one search hit. Unless `quotes_all` is set, only its first section gets an excerpt. */
+static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit, bool quotes_all)
 {
     char updates[HIT_UPDATES_SIZE];
+    struct hit_excerpt excerpt;
     a->doc.rfc = hit->rfc;
     enum di_err err = open_rfc(a, LOOKUP_NOTES);
     if (hit->is_unchecked)
@@ -410,8 +408,9 @@ static enum di_err write_hit(struct tool_result *a, const struct search_hit *hit
             write_section_header(a, s);
         else
             write_heading(a, h->number, h->title);
-        if (is_best || h == hit->sections)
-            buf_printf(a->out, "> %s\n", h->snippet);
+        hit_join_quotes(h, HIT_QUOTES_ALL, &excerpt);
+        if (quotes_all || h == hit->sections)
+            buf_printf(a->out, "> %s\n", excerpt.text);
         if (hit_updates_describe(h, true, updates))
             buf_printf(a->out, "%s. Read the update before relying on this section.\n", updates);
         if (hit_updates_describe(h, false, updates))
@@ -434,7 +433,7 @@ static enum di_err run_search(struct tool_result *a)
     for (size_t i = 0; i < results.count && err == DI_OK; i++) {
         if (i > 0)
             buf_append_char(a->out, '\n');
-        err = write_hit(a, &results.hits[i], i == 0);
+        err = write_hit(a, &results.hits[i], i == 0 || results.query.is_question);
         close_rfc(a);
     }
     if (results.remark[0] != '\0')

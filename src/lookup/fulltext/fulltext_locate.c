@@ -1,11 +1,12 @@
 /*
- * Finds the best sections of each hit, with their headings and a snippet. Run by the thread that
+ * Finds the best sections of each hit, with their headings and quotes. Run by the thread that
  * opened the index.
  */
 #include "fulltext_impl.h"
-#include "snippet.h"
+#include "quotes.h"
 
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/extract/definitions.h"
 
@@ -26,6 +27,10 @@ struct section_locator {
     size_t text_offset; /* the text's offset in the file, after a byte order mark */
     struct buf file;    /* the whole file; read only when needed */
     struct slice text;
+    struct quote_finder quotes;
+    /* The sections that the hit may show, in the order of their best passages. */
+    uint32_t sections[QUESTION_PASSAGES_MAX + 1];
+    size_t section_count;
 };
 
 static void read_headings(struct section_locator *l)
@@ -79,46 +84,65 @@ static struct slice read_passage(struct section_locator *l, const struct passage
     return (struct slice){text.p + p->offset, p->size_bytes};
 }
 
-static unsigned find_terms_in(const struct search_query *q, struct slice text)
-{
-    struct slice found;
-    unsigned terms = 0;
-    for (unsigned more = 0; (more = query_find_next_term(q, &text, &found)) != 0;)
-        terms |= more;
-    return terms;
-}
-
 static bool has_text(const struct passage *p)
 {
     return p->word_counts[TEXT_ABSTRACT] + p->word_counts[TEXT_BODY] > 0;
 }
 
-/*
- * Adds the passage's section to the hit. The snippet ignores the first `skipped` bytes of the
- * passage.
- */
-static void add_section(struct section_locator *l, const struct passage *p, size_t skipped,
-                        struct search_hit *hit)
+/* Returns the terms in the heading of the passage's section, and in the headings above it. */
+static unsigned find_heading_terms(const struct section_locator *l, const struct passage *p)
 {
-    struct hit_section *out = &hit->sections[hit->section_count++];
-    struct slice number, title = section_heading(l, p->section, &number);
-    struct snippet_request request = {l->query, l->weights, 0, {0}};
-    struct buf room;
-    (void)text_sanitise(out->number, sizeof out->number, number);
-    (void)text_sanitise(out->title, sizeof out->title, title);
-    request.title_terms =
-        find_terms_in(l->query, title) | find_terms_in(l->query, slice_of(hit->title));
-    /* If the heading has no text of its own, take the snippet from its first subsection. */
-    while (skipped == 0 && p->word_counts[TEXT_HEADINGS] > 0 && !has_text(p) &&
+    struct slice number;
+    unsigned terms = 0;
+    uint32_t level = UINT32_MAX;
+    for (size_t i = (size_t)(p - l->passages.items) + 1; i-- > 0 && level > 1;) {
+        const struct passage *above = &l->passages.items[i];
+        if (above->level == 0 || above->level >= level)
+            continue;
+        level = above->level;
+        terms |= query_find_terms(&l->quotes.stems, section_heading(l, above->section, &number));
+    }
+    return terms;
+}
+
+static bool has_section(const struct section_locator *l, uint32_t section)
+{
+    for (size_t i = 0; i < l->section_count; i++)
+        if (l->sections[i] == section)
+            return true;
+    return false;
+}
+
+/* Returns p or, if it is a heading without text of its own, its first subsection with text. */
+static const struct passage *skip_bare_headings(const struct section_locator *l,
+                                                const struct passage *p)
+{
+    while (p->word_counts[TEXT_HEADINGS] > 0 && !has_text(p) &&
            p + 1 < l->passages.items + l->passages.count && p[1].level > p->level)
         p++;
-    if (p->level > 0 && skipped == 0)
-        request.heading = section_heading(l, p->section, &number);
+    return p;
+}
+
+/* Offers `section` to the hit, to be quoted from passage p without its first `skipped` bytes. */
+static void offer_passage(struct section_locator *l, uint32_t section, const struct passage *p,
+                          size_t skipped, double score)
+{
+    struct slice number;
+    struct buf room;
+    if (!has_section(l, section))
+        l->sections[l->section_count++] = section;
     buf_init(&room, FULLTEXT_TEXT_MAX);
-    struct slice text = read_passage(l, p, &room);
-    if (skipped < text.n)
-        text = (struct slice){text.p + skipped, text.n - skipped};
-    db_fail(&l->index->db, snippet_write(&request, text, out));
+    struct quote_source source = {.text = read_passage(l, p, &room),
+                                  .passage = (uint32_t)(p - l->passages.items),
+                                  .section = section,
+                                  .heading_terms = find_heading_terms(l, p),
+                                  .is_side_section = p->is_side_section,
+                                  .score = score};
+    if (p->level > 0 && skipped == 0)
+        source.heading = section_heading(l, p->section, &number);
+    if (skipped < source.text.n)
+        source.text = (struct slice){source.text.p + skipped, source.text.n - skipped};
+    db_fail(&l->index->db, quotes_add_passage(&l->quotes, &source));
     buf_fini(&room);
 }
 
@@ -146,17 +170,6 @@ static const struct passage *passage_at(const struct section_locator *l, uint32_
         if (at - l->passages.items[i].offset < l->passages.items[i].size_bytes)
             return &l->passages.items[i];
     return NULL;
-}
-
-/* Adds passage_score to the hit's last section, and re-sorts it, no higher than index `top`. */
-static void rank_last_section(struct search_hit *hit, double passage_score, size_t top)
-{
-    size_t at = hit->section_count - 1;
-    struct hit_section last = hit->sections[at];
-    last.score += passage_score;
-    for (; at > top && hit->sections[at - 1].score < last.score; at--)
-        hit->sections[at] = hit->sections[at - 1];
-    hit->sections[at] = last;
 }
 
 /*
@@ -203,40 +216,93 @@ static bool should_show_opening(const struct score *score, const struct defined 
            (defined == NULL || (!defined->is_certain && defined->strength < RFC_SCORE_HEADING));
 }
 
+/* Offers the section at which the hit must open, if there is one. Is that the start of the RFC? */
+static bool offer_first_section(struct section_locator *l, const struct score *score,
+                                const struct defined *defined)
+{
+    const struct passage *p = find_named_passage(l);
+    const bool is_subject = p == NULL && should_show_opening(score, defined);
+    size_t skipped = 0;
+    if (is_subject) {
+        p = find_opening_passage(&l->passages);
+    } else if (p == NULL && defined != NULL) {
+        p = passage_at(l, defined->offset);
+        skipped = p != NULL ? defined->offset - p->offset : 0;
+    }
+    if (p != NULL)
+        offer_passage(l, p->section, skipped == 0 ? skip_bare_headings(l, p) : p, skipped,
+                      score->passage_scores[0]);
+    return is_subject && p != NULL;
+}
+
+/* Offers the best passages, except those of a section that was offered before. */
+static void offer_best_passages(struct section_locator *l, const struct score *score,
+                                bool is_subject)
+{
+    const bool is_question = l->query->is_question, has_first = l->section_count > 0;
+    for (size_t i = 0; i < score->passage_count; i++) {
+        if (score->passages[i] >= l->passages.count)
+            continue;
+        const struct passage *p = &l->passages.items[score->passages[i]];
+        if ((has_first && p->section == l->sections[0]) || (is_subject && is_boilerplate(l, p)))
+            continue;
+        /* For a question, the subsections compete on their own. */
+        if (is_question)
+            offer_passage(l, p->section, p, 0, score->passage_scores[i]);
+        else if (l->section_count < HIT_SECTIONS_MAX)
+            offer_passage(l, p->section, skip_bare_headings(l, p), 0, 0);
+    }
+}
+
+/*
+ * Sorts the sections after the first `fixed` by their sentences. The section that was first stays
+ * among those shown, since its updates may decide the order of the hits. Returns its new index.
+ */
+static size_t sort_sections(struct section_locator *l, size_t fixed)
+{
+    const uint32_t ranked = l->sections[0];
+    size_t at = 0;
+    quotes_sort_sections(&l->quotes, l->sections + fixed, l->section_count - fixed);
+    while (at + 1 < HIT_SECTIONS_MAX && l->sections[at] != ranked)
+        at++;
+    l->sections[at] = ranked;
+    return at;
+}
+
+static void write_sections(struct section_locator *l, struct search_hit *hit)
+{
+    hit->section_count = DI_MIN(l->section_count, (size_t)HIT_SECTIONS_MAX);
+    for (size_t i = 0; i < hit->section_count; i++) {
+        struct hit_section *out = &hit->sections[i];
+        struct slice number, title = section_heading(l, l->sections[i], &number);
+        (void)text_sanitise(out->number, sizeof out->number, number);
+        (void)text_sanitise(out->title, sizeof out->title, title);
+    }
+    quotes_write(&l->quotes, l->sections, hit);
+}
+
 static void fill_sections(struct section_locator *l, const struct score *score,
                           const struct defined *defined, struct search_hit *hit)
 {
     l->rfc = hit->rfc;
+    l->section_count = 0;
     fulltext_load_passages(l->index, l->rfc, &l->passages);
     read_headings(l);
     if (cards_open_text(l->index->cards, l->rfc, l->passages.text_bytes, &l->fd, &l->text_offset) !=
         DI_OK)
         l->fd = -1;
-    const struct passage *first = find_opening_passage(&l->passages),
-                         *named = find_named_passage(l);
-    const bool is_subject = named == NULL && first != NULL && should_show_opening(score, defined);
-    if (is_subject)
-        named = first;
-    if (named != NULL) {
-        add_section(l, named, 0, hit);
-    } else if (defined != NULL) {
-        named = passage_at(l, defined->offset);
-        if (named != NULL)
-            add_section(l, named, defined->offset - named->offset, hit);
-    }
-    for (size_t i = 0; i < score->passage_count && hit->section_count < HIT_SECTIONS_MAX; i++) {
-        if (score->passages[i] >= l->passages.count)
-            continue;
-        const struct passage *p = &l->passages.items[score->passages[i]];
-        if ((named != NULL && p->section == named->section) || (is_subject && is_boilerplate(l, p)))
-            continue;
-        add_section(l, p, 0, hit);
-        if (l->query->is_question)
-            rank_last_section(hit, score->passage_scores[i], named != NULL ? 1 : 0);
-    }
+    quotes_init(&l->quotes, l->query, l->weights, hit->title);
+    const bool is_subject = offer_first_section(l, score, defined);
+    const size_t fixed = l->section_count;
+    offer_best_passages(l, score, is_subject);
     /* If no section matched, show the start of the RFC. */
-    if (hit->section_count == 0 && first != NULL)
-        add_section(l, first, 0, hit);
+    const struct passage *first = l->section_count == 0 ? find_opening_passage(&l->passages) : NULL;
+    if (first != NULL)
+        offer_passage(l, first->section, first, 0, 0);
+    if (l->query->is_question && l->section_count > 0)
+        hit->ranked_section = sort_sections(l, fixed);
+    write_sections(l, hit);
+    quotes_fini(&l->quotes);
     if (l->fd >= 0)
         (void)close(l->fd);
     buf_fini(&l->file);

@@ -362,25 +362,27 @@ static double weighted_score(const double signals[SIGNAL_COUNT])
     return sum;
 }
 
-/* The best passages so far, each from a different section. */
+/* The best passages so far. */
 struct top_passages {
     struct {
         double weighted_score;
         uint16_t passage;
-    } items[HIT_SECTIONS_MAX + 1];
+    } items[QUESTION_PASSAGES_MAX + 1];
     size_t count;
+    bool is_for_question; /* if not, there are fewer, each from a different section */
 };
 
 static void top_insert(struct top_passages *best, const struct passages *passages, size_t passage,
                        double weighted_score)
 {
-    size_t i = 0;
+    const size_t count_max = best->is_for_question ? QUESTION_PASSAGES_MAX : HIT_SECTIONS_MAX;
+    size_t i = best->is_for_question ? best->count : 0;
     while (i < best->count &&
            passages->items[best->items[i].passage].section != passages->items[passage].section)
         i++;
     if (i < best->count && best->items[i].weighted_score >= weighted_score)
         return;
-    if (i == best->count && best->count < HIT_SECTIONS_MAX)
+    if (i == best->count && best->count < count_max)
         best->count++;
     for (; i > 0 && best->items[i - 1].weighted_score < weighted_score; i--)
         best->items[i] = best->items[i - 1];
@@ -426,7 +428,7 @@ static void score_passages(const struct passage_scorer *ps, double signals[SIGNA
     const double text_score = weighted_score(signals);
     const unsigned wanted = ps->query->quoted_terms != 0 ? ps->query->quoted_terms : ~0U;
     const struct term_matches *heading = ps->matches;
-    struct top_passages best = {0}, best_in_rest = {0};
+    struct top_passages best = {.is_for_question = ps->query->is_question}, best_in_rest = {0};
     /* above[n] has the terms of the enclosing headings down to level n. */
     unsigned above[LEVELS_MAX + 1] = {0}, level = 1;
     for (size_t i = 0; i < ps->passages.count; i++) {

@@ -191,6 +191,52 @@ bool query_may_be_subject(const struct search_query *q)
            !text_is_digit(*query_form_words(q, 0)) && strchr(q->typed_text, '_') == NULL;
 }
 
+static bool is_piece_in_list(const char *list, const struct query_piece *p)
+{
+    char words[QUERY_BYTES_MAX + 1];
+    const size_t len = words_fold(p->text, words, &(uint32_t){0});
+    words[len > 0 ? len - 1 : 0] = '\0';
+    return !p->is_quoted && is_in_word_list(list, words);
+}
+
+/* Returns the index of the piece after "what is", or 0 unless only a name follows those words. */
+static size_t skip_what_is(const struct search_query *q, const struct query_piece *pieces)
+{
+    if (!q->is_question || q->asks_amount)
+        return 0;
+    /* A word such as "of" or "for" between the terms asks for a detail: "the port of SSH". */
+    for (size_t i = 1; i < q->term_count; i++)
+        if (q->terms[i].skipped_word_count > 0)
+            return 0;
+    if (is_piece_in_list("|what s|", &pieces[0]))
+        return 1;
+    return is_piece_in_list("|what|", &pieces[0]) && is_piece_in_list("|is|are|", &pieces[1]) ? 2
+                                                                                              : 0;
+}
+
+bool query_asks_what_is(const struct search_query *q, struct search_query *subject)
+{
+    struct query_piece pieces[PIECES_MAX];
+    const size_t count = split_pieces(q->typed_text, pieces);
+    size_t first = skip_what_is(q, pieces);
+    if (first == 0 || q->quoted_terms != 0 || q->is_within_rfcs)
+        return false;
+    if (first + 1 < count && is_piece_in_list("|a|an|the|", &pieces[first]))
+        first++;
+    struct slice name = slice_of(pieces[first].text.p);
+    while (name.n > 0 && (name.p[name.n - 1] == '?' || name.p[name.n - 1] == ' '))
+        name.n--;
+    return query_parse(name, subject) == DI_OK && query_may_be_subject(subject);
+}
+
+bool query_asks_for_definition(const struct search_query *q)
+{
+    struct query_piece pieces[PIECES_MAX];
+    (void)split_pieces(q->typed_text, pieces);
+    const size_t first = skip_what_is(q, pieces);
+    return first > 0 && !is_piece_in_list("|the|", &pieces[first]);
+}
+
 bool query_is_location(const struct search_query *q)
 {
     return q->rfc_count > 0 && (q->term_count == 0 || !q->is_within_rfcs);

@@ -68,3 +68,12 @@ unsigned query_find_next_term(const struct search_query *q, struct slice *rest, 
     }
     return 0;
 }
+
+unsigned query_find_terms(const struct search_query *q, struct slice text)
+{
+    struct slice found;
+    unsigned terms = 0;
+    for (unsigned more; (more = query_find_next_term(q, &text, &found)) != 0;)
+        terms |= more;
+    return terms;
+}

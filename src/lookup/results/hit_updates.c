@@ -71,11 +71,7 @@ static void add_matching_updates(struct search_results *r, const struct ranking 
 
 static int count_terms(const struct search_query *q, const char *title)
 {
-    struct slice rest = slice_of(title), found;
-    unsigned terms = 0;
-    for (unsigned more = 0; (more = query_find_next_term(q, &rest, &found)) != 0;)
-        terms |= more;
-    return __builtin_popcount(terms);
+    return __builtin_popcount(query_find_terms(q, slice_of(title)));
 }
 
 /*
@@ -85,7 +81,7 @@ static int count_terms(const struct search_query *q, const char *title)
 static bool changes_rule(const struct search_query *q, const struct search_hit *later,
                          const struct search_hit *hit, double lead)
 {
-    const struct hit_section *s = &hit->sections[0];
+    const struct hit_section *s = &hit->sections[hit->ranked_section];
     const size_t at = find_update(s, later->rfc);
     if (later->is_obsolete || !rfc_relatives_has(&hit->updaters, later->rfc))
         return false;

@@ -18,7 +18,7 @@ rule='A keeper MUST NOT bathe a squab, however much dust it has gathered under t
     part '3.  Count' 'A flock is drawn in figure 7.' 'The bound of a flock is 512.'
     part '4.  Care' 'Keepers bathe a squab.  They bathe a squab with the greatest care, and dry it with a woollen towel.'
     part '5.  Rules' "$rule"
-    part '6.  Rest' 'Hens roost.' 'Hens MAY roost.' 'Hens roost early.'
+    part '6.  Rest' 'Hens roost.' 'Hens SHOULD roost.' 'Hens roost early.'
     part '7.  Rings' $'A ring has a serial.\n\n    0                   1\n    0 1 2 3 4 5 6 7 8 9 0 1\n   +-+-+-+-+-+-+-+-+-+-+-+-+'
 } | memo full.rfcs 8610 'Pigeon Post' ''
 part '2.  Whistle Tunes' 'Whistle tunes call them home.  Whistle tunes are short.' | memo full.rfcs 8620 'Whistle Tunes' ''
@@ -41,7 +41,7 @@ asks() {
     begins 'is it ok to bathe a squab' "$rule"
     has_not found.err closest
     begins 'bathe squab' '8610#4'
-    begins 'do hens roost' 'Hens roost. [...] Hens MAY roost. [...] Hens roost early.'
+    begins 'do hens roost' 'Hens roost. [...] Hens SHOULD roost. [...] Hens roost early.'
     begins 'hens roost' 'Hens roost. Some talk'
     begins 'ring serial' 'A ring has a serial.'
     has_not first.log '0 1'
@@ -58,7 +58,7 @@ from=()
 asks
 start_peer empty
 offer empty 0
-leads_to 'do hens roost' 'MAY'
+leads_to 'do hens roost' 'SHOULD'
 
 script -qec true /dev/null </dev/null >/dev/null 2>&1 || exit 0
 # screen ROWS: asks on a terminal of that height.

@@ -185,3 +185,27 @@ TEST(a_query_says_if_it_was_cut)
     assert_int_equal(query_parse(SLICE("aa* bb* cc* dd*"), &q), DI_OK);
     assert_true(q.is_truncated && !q.forms[3].is_prefix);
 }
+
+TEST(what_is_names_a_subject_unless_it_asks_for_a_detail)
+{
+    static const char *const cases[][2] = {{"what is QUIC", "QUIC"},
+                                           {"What are the grey doves ?", "grey doves"},
+                                           {"what's a JWT?", "JWT"},
+                                           {"what is a", "a"},
+                                           {"what is the port of SSH", NULL},
+                                           {"what is the maximum TTL", NULL},
+                                           {"what is \"QUIC\"", NULL},
+                                           {"what is 404", NULL},
+                                           {"what is ?", NULL},
+                                           {"what is rfc 9110 range", NULL},
+                                           {"what does QUIC do", NULL},
+                                           {"where is QUIC", NULL}};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct search_query q, subject;
+        assert_int_equal(query_parse(slice_of(cases[i][0]), &q), DI_OK);
+        if (query_asks_what_is(&q, &subject) != (cases[i][1] != NULL))
+            fail_msg("`%s` is misread", cases[i][0]);
+        if (cases[i][1] != NULL)
+            assert_string_equal(subject.typed_text, cases[i][1]);
+    }
+}

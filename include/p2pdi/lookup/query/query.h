@@ -94,6 +94,13 @@ bool query_is_location(const struct search_query *q);
  */
 bool query_may_be_subject(const struct search_query *q);
 /*
+ * Does the query have the form "what is [a|the] X", where X could be a subject? If so, parses X into
+ * *subject.
+ */
+bool query_asks_what_is(const struct search_query *q, struct search_query *subject);
+/* Does the query have the form "what is [a] X"? "What is the X" may ask for a value instead. */
+bool query_asks_for_definition(const struct search_query *q);
+/*
  * Does the query only ask what has changed since an RFC? *later is 0 unless the query names two
  * RFCs.
  */
@@ -133,5 +140,7 @@ bool query_split_multiword_terms(struct search_query *q);
  */
 unsigned query_find_next_term(const struct search_query *q, struct slice *rest,
                               struct slice *found);
+/* Returns all terms that occur in the text. */
+unsigned query_find_terms(const struct search_query *q, struct slice text);
 
 #endif

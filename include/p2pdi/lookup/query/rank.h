@@ -12,6 +12,7 @@
 #define SCORES_MAX 2000 /* maximum number of scores from one library */
 #define SCORE_TEXT_MAX 100000
 #define HIT_SECTIONS_MAX 3
+#define QUESTION_PASSAGES_MAX 10 /* per RFC: the passages whose sentences may answer a question */
 #define SPELLING_SIZE 64
 
 /* How many texts cite an RFC with words of the query next to the citation. */
@@ -25,9 +26,9 @@ struct score {
     uint32_t text_score;  /* how well the RFC's best section matches, in thousandths; 0: no match */
     uint32_t cited_count; /* how many texts cite this RFC, or an RFC that it replaced */
     struct citation_counts citations;
-    /* The best passages, each from a different section. Not sent to other peers. */
-    uint16_t passages[HIT_SECTIONS_MAX], passage_count;
-    float passage_scores[HIT_SECTIONS_MAX];
+    /* The best passages, for keywords each from a different section. Not sent to other peers. */
+    uint16_t passages[QUESTION_PASSAGES_MAX], passage_count;
+    float passage_scores[QUESTION_PASSAGES_MAX];
     /*
      * The query names the whole RFC rather than one section (docs/SEARCH.md, "Subjects"). It is not
      * sent to other peers.

@@ -26,8 +26,10 @@ struct search_command {
 static void append_snippet(struct buf *out, const struct hit_section *s)
 {
     char updates[HIT_UPDATES_SIZE];
-    if (s->snippet[0] != '\0')
-        buf_printf(out, MARGIN "%s\n", s->snippet);
+    struct hit_excerpt excerpt;
+    hit_join_quotes(s, HIT_QUOTES_ALL, &excerpt);
+    if (excerpt.text[0] != '\0')
+        buf_printf(out, MARGIN "%s\n", excerpt.text);
     if (hit_updates_describe(s, true, updates))
         buf_printf(out, MARGIN RFC_NOTE_MARK "%s\n", updates);
     if (hit_updates_describe(s, false, updates))

@@ -1,8 +1,8 @@
 /*
  * Lays out the hits for a terminal. A hit has a row for the RFC, one for its best section, a few
  * for a snippet, and one for each further section. For keywords, hits are shortened until five fit.
- * If the query is a question, fewer sections are shown, but with complete sentences. No line is
- * wider than the terminal, so each line is one row. Main thread.
+ * For a question, the screen is filled with the sentences that are most likely to answer it. No line
+ * is wider than the terminal, so each line is one row. Main thread.
  */
 #include "hit_lines.h"
 
@@ -16,6 +16,7 @@
 #include <string.h>
 
 #define MARGIN "    "
+#define BEST_MARGIN "  > " /* marks the best sentence of a hit */
 #define GAP "  "
 #define ELLIPSIS "..."
 #define TEXT_SIZE 1024
@@ -24,7 +25,10 @@
 #define BEST_SNIPPET_ROWS 5 /* maximum rows for the snippet of the best hit */
 #define NAMED_HITS 5        /* for keywords, how many hits should fit on the screen */
 #define BRIEF_ROWS 3        /* rows of a hit without a snippet, including the empty row */
-#define ANSWER_HITS 3       /* for a question, how many top hits may show full sentences */
+#define EXCERPT_ROWS_MAX 8  /* for a question, the maximum rows quoted from one section */
+#define ANSWER_HITS_MAX SEARCH_LIMIT_DEFAULT /* how many hits compete for the rows of a screen */
+#define QUOTE_COST_ROWS 0.3                  /* what a quote costs beyond its length, in rows */
+#define HEADING_COST 0.6 /* what a heading's row costs; further quotes may share it */
 
 struct row_writer {
     struct buf *out;
@@ -33,14 +37,10 @@ struct row_writer {
     size_t row_count;
 };
 
-enum quote_extent { QUOTE_NONE, QUOTE_SENTENCE, QUOTE_SNIPPET };
-
-/* How much of a hit is shown. */
+/* How much of a hit for keywords is shown. */
 struct hit_layout {
-    size_t snippet_rows;       /* if 0, a hit that is not quoted has only its first two rows */
+    size_t snippet_rows;       /* if 0, the hit has only its first two rows */
     bool has_further_sections; /* also list the sections after the best one */
-    enum quote_extent
-        quote_extents[HIT_SECTIONS_MAX]; /* how much of each section is quoted in full */
 };
 
 static void end_row(struct row_writer *s)
@@ -125,19 +125,20 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
     end_row(s);
 }
 
-static void append_snippet(struct row_writer *s, const char *text, size_t rows)
+/* Wraps the text into at most `rows` rows, of which the first begins with `margin`. */
+static void append_wrapped(struct row_writer *s, const char *margin, enum output_style style,
+                           struct slice text, size_t rows)
 {
     char line[TEXT_SIZE];
 
-    for (; *text != '\0' && rows > 0; rows--) {
-        const int room = s->cells_left - (int)strlen(MARGIN);
-        const size_t n =
-            rows > 1 && room > 0 ? output_fitting_len(slice_of(text), (size_t)room) : strlen(text);
+    for (text = slice_trim(text); text.n > 0 && rows > 0; rows--, margin = MARGIN) {
+        const int room = s->cells_left - (int)strlen(margin);
+        const size_t n = rows > 1 && room > 0 ? output_fitting_len(text, (size_t)room) : text.n;
 
-        snprintf(line, sizeof(line), "%.*s", (int)n, text);
-        append_cell(s, MARGIN, OUTPUT_PLAIN, true, line);
+        snprintf(line, sizeof(line), "%.*s", (int)n, text.p);
+        append_cell(s, margin, style, true, line);
         end_row(s);
-        text += n + strspn(text + n, " ");
+        text = slice_trim((struct slice){text.p + n, text.n - n});
     }
 }
 
@@ -155,7 +156,7 @@ static void append_update_notes(struct row_writer *s, const struct hit_section *
     }
 }
 
-static void append_hit(struct row_writer *s, const struct search_hit *hit, struct hit_layout layout)
+static void append_head(struct row_writer *s, const struct search_hit *hit)
 {
     char name[RFC_TITLE_SIZE + 32];
 
@@ -164,101 +165,47 @@ static void append_hit(struct row_writer *s, const struct search_hit *hit, struc
     append_cell(s, "", OUTPUT_BOLD, false, name);
     end_row(s);
     append_attributes(s, hit);
-    if (layout.snippet_rows == 0 && layout.quote_extents[0] == QUOTE_NONE)
-        return;
-    for (size_t i = 0; i < hit->section_count; i++) {
-        const struct hit_section *section = &hit->sections[i];
-        const bool is_truncated = layout.quote_extents[i] == QUOTE_NONE;
-        const struct slice best = {section->snippet + section->best_sentence.offset,
-                                   section->best_sentence.len};
-        char sentence[HIT_TEXT_SIZE];
+}
 
-        if (i > 0 && is_truncated && !layout.has_further_sections)
-            continue;
-        if (i > 0) {
+/* Returns a writer like s that writes to `scratch`, to count rows. The caller finalises `scratch`. */
+static struct row_writer trial_writer(const struct row_writer *s, struct buf *scratch)
+{
+    buf_init(scratch, s->out->max);
+    return (struct row_writer){scratch, s->query, s->cells_left, 0};
+}
+
+/* ---- keywords -------------------------------------------------------------------------------- */
+
+static void append_hit(struct row_writer *s, const struct search_hit *hit, struct hit_layout layout)
+{
+    const size_t count = layout.has_further_sections ? HIT_SECTIONS_MAX : 1;
+
+    append_head(s, hit);
+    for (size_t i = 0; i < DI_MIN(count, hit->section_count) && layout.snippet_rows > 0; i++) {
+        const struct hit_section *section = &hit->sections[i];
+
+        if (i == 0) {
+            append_wrapped(s, MARGIN, OUTPUT_PLAIN, slice_of(section->snippet),
+                           layout.snippet_rows);
+        } else {
             append_location(s, "  - ", hit->rfc, section);
-            append_cell(s, GAP, OUTPUT_DIM, true, is_truncated ? best.p : "");
+            append_cell(s, GAP, OUTPUT_DIM, true, section->snippet);
             end_row(s);
         }
-        if (layout.quote_extents[i] == QUOTE_SENTENCE &&
-            text_sanitise(sentence, sizeof(sentence), best) > 0)
-            append_snippet(s, sentence, HIT_TEXT_SIZE);
-        else if (!is_truncated)
-            append_snippet(s, section->snippet, HIT_TEXT_SIZE);
-        else if (i == 0)
-            append_snippet(s, best.p, layout.snippet_rows);
         append_update_notes(s, section);
     }
 }
 
 /* Counts the rows of a hit, including the empty row that separates it from the next. */
-static size_t count_rows(struct row_writer s, const struct search_hit *hit,
+static size_t count_rows(const struct row_writer *s, const struct search_hit *hit,
                          struct hit_layout layout)
 {
-    struct buf lines;
+    struct buf scratch;
+    struct row_writer trial = trial_writer(s, &scratch);
 
-    buf_init(&lines, s.out->max);
-    s = (struct row_writer){&lines, s.query, s.cells_left, 1};
-    append_hit(&s, hit, layout);
-    buf_fini(&lines);
-    return s.row_count;
-}
-
-/* The sections that plan_quotes has tried to fit, and the one to try next. */
-struct quote_cursor {
-    bool is_tried[ANSWER_HITS][HIT_SECTIONS_MAX];
-    size_t hit_index, section_index;
-};
-
-/*
- * Moves the cursor to the untried section with the best score. The candidates are all sections of
- * the hits already quoted, and the first section of the next hit. Returns false if none is left.
- */
-static bool choose_next_section(struct quote_cursor *c, const struct search_results *r,
-                                const struct hit_layout layouts[ANSWER_HITS])
-{
-    double best = -INFINITY;
-
-    for (size_t h = 0; h < ANSWER_HITS && h < r->count; h++) {
-        const struct search_hit *hit = &r->hits[h];
-        const bool is_quoted = layouts[h].quote_extents[0] != QUOTE_NONE;
-        const size_t candidates = is_quoted ? hit->section_count : 1;
-
-        for (size_t i = 0; i < candidates; i++) {
-            const double score = hit->extra_score + hit->sections[i].score;
-
-            if (!c->is_tried[h][i] && score > best) {
-                best = score;
-                c->hit_index = h;
-                c->section_index = i;
-            }
-        }
-        if (!is_quoted)
-            break;
-    }
-    return !c->is_tried[c->hit_index][c->section_index];
-}
-
-/*
- * Assigns `quote` to as many sections as fit in `rows`, best score first. A hit is quoted only if
- * all earlier hits are, and a further section only if the hit's first section is.
- */
-static void plan_quotes(const struct row_writer *s, const struct search_results *r, size_t rows,
-                        enum quote_extent quote, struct hit_layout layouts[ANSWER_HITS])
-{
-    struct quote_cursor c = {0};
-
-    do {
-        const struct hit_layout before = layouts[c.hit_index];
-        size_t taken = 0;
-
-        c.is_tried[c.hit_index][c.section_index] = true;
-        layouts[c.hit_index].quote_extents[c.section_index] = quote;
-        for (size_t h = 0; h < ANSWER_HITS && layouts[h].quote_extents[0] != QUOTE_NONE; h++)
-            taken += count_rows(*s, &r->hits[h], layouts[h]);
-        if (taken - 1 > rows) /* no empty row follows the last hit */
-            layouts[c.hit_index] = before;
-    } while (choose_next_section(&c, r, layouts));
+    append_hit(&trial, hit, layout);
+    buf_fini(&scratch);
+    return trial.row_count + 1;
 }
 
 /*
@@ -273,7 +220,7 @@ static struct hit_layout shorten_to_fit(const struct row_writer *s, const struct
     const size_t spared = is_best ? 1 : 0; /* no empty row precedes the best hit */
 
     while ((layout.has_further_sections || layout.snippet_rows > rows_min) &&
-           s->row_count + count_rows(*s, hit, layout) - spared + reserved > rows) {
+           s->row_count + count_rows(s, hit, layout) - spared + reserved > rows) {
         if (!layout.has_further_sections)
             layout.snippet_rows--;
         layout.has_further_sections = false;
@@ -281,34 +228,185 @@ static struct hit_layout shorten_to_fit(const struct row_writer *s, const struct
     return layout;
 }
 
-size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows)
+static size_t append_keyword_hits(struct row_writer *s, const struct search_results *r, size_t rows)
 {
     const struct hit_layout best = {.snippet_rows = BEST_SNIPPET_ROWS,
                                     .has_further_sections = true};
     const struct hit_layout other = {.snippet_rows = output_rows() >= TALL_ROWS ? 2 : 1,
                                      .has_further_sections = true};
-    struct hit_layout planned[ANSWER_HITS] = {0};
-    struct row_writer s = {.out = out, .query = &r->query, .cells_left = (int)output_columns()};
-    const size_t named = r->query.is_question ? 0 : DI_MIN(r->count, (size_t)NAMED_HITS);
+    const size_t named = DI_MIN(r->count, (size_t)NAMED_HITS);
 
-    if (r->query.is_question && r->count > 0) {
-        plan_quotes(&s, r, rows, QUOTE_SENTENCE, planned);
-        plan_quotes(&s, r, rows, QUOTE_SNIPPET, planned);
-    }
     for (size_t i = 0; i < r->count; i++) {
         struct hit_layout layout = i == 0 ? best : other;
 
-        if (i < ANSWER_HITS && planned[i].quote_extents[0] != QUOTE_NONE)
-            layout = planned[i];
-        else if (i < named)
-            layout = shorten_to_fit(&s, &r->hits[i], layout, (named - 1 - i) * BRIEF_ROWS, rows);
-        else if (s.row_count + count_rows(s, &r->hits[i], layout) - (i == 0 ? 1 : 0) > rows)
+        if (i < named)
+            layout = shorten_to_fit(s, &r->hits[i], layout, (named - 1 - i) * BRIEF_ROWS, rows);
+        else if (s->row_count + count_rows(s, &r->hits[i], layout) > rows)
             layout = (struct hit_layout){.snippet_rows = 1};
-        if (i > 0 && s.row_count + count_rows(s, &r->hits[i], layout) > rows)
+        if (i > 0 && s->row_count + count_rows(s, &r->hits[i], layout) > rows)
             return i;
         if (i > 0)
-            end_row(&s);
-        append_hit(&s, &r->hits[i], layout);
+            end_row(s);
+        append_hit(s, &r->hits[i], layout);
     }
+    return r->count;
+}
+
+/* ---- questions ------------------------------------------------------------------------------- */
+
+/* Which quotes of a hit are shown: a bit mask for each section. A lone snippet counts as quote 0. */
+struct answer_layout {
+    unsigned shown[HIT_SECTIONS_MAX], tried[HIT_SECTIONS_MAX];
+    size_t row_count; /* including the empty row after the hit; 0: the hit is not shown */
+};
+
+struct quote_place {
+    size_t hit, section, quote;
+};
+
+/* Appends these quotes of a section. If `is_marked`, the best gets rows of its own, and a mark. */
+static void append_excerpt(struct row_writer *s, const struct hit_section *section, unsigned shown,
+                           bool is_marked)
+{
+    /* A single quote is truncated. Several may overrun, so that try_quote rejects the last. */
+    const size_t rows = __builtin_popcount(shown) == 1 ? EXCERPT_ROWS_MAX : 4 * EXCERPT_ROWS_MAX;
+    const size_t first_row = s->row_count;
+    struct hit_excerpt e;
+
+    hit_join_quotes(section, shown, &e);
+    const char *best = e.text + e.best_sentence.offset, *after = best + e.best_sentence.len;
+    if (!is_marked || best == after) {
+        append_wrapped(s, MARGIN, OUTPUT_PLAIN, slice_of(e.text), rows);
+        return;
+    }
+    append_wrapped(s, MARGIN, OUTPUT_PLAIN, (struct slice){e.text, e.best_sentence.offset},
+                   rows / 2);
+    append_wrapped(s, BEST_MARGIN, OUTPUT_BOLD, (struct slice){best, e.best_sentence.len},
+                   rows - (s->row_count - first_row));
+    append_wrapped(s, MARGIN, OUTPUT_PLAIN, slice_of(after), rows - (s->row_count - first_row));
+}
+
+/* Appends a hit. Returns the most rows that it quotes from one section. */
+static size_t append_answer(struct row_writer *s, const struct search_hit *hit,
+                            const struct answer_layout *layout)
+{
+    size_t longest = 0;
+
+    append_head(s, hit);
+    for (size_t i = 0; i < hit->section_count; i++) {
+        if (layout->shown[i] == 0)
+            continue;
+        if (i > 0) {
+            append_location(s, "  - ", hit->rfc, &hit->sections[i]);
+            end_row(s);
+        }
+        const size_t first_row = s->row_count;
+        append_excerpt(s, &hit->sections[i], layout->shown[i], i == 0);
+        longest = DI_MAX(longest, s->row_count - first_row);
+        append_update_notes(s, &hit->sections[i]);
+    }
+    return longest;
+}
+
+/* Adds a quote to the layout, unless the hit would then need more than `rows`. */
+static void try_quote(const struct row_writer *s, const struct search_hit *hit,
+                      struct quote_place at, size_t rows, struct answer_layout *layout)
+{
+    struct buf scratch;
+    struct row_writer trial = trial_writer(s, &scratch);
+
+    layout->tried[at.section] |= 1U << at.quote;
+    struct answer_layout larger = *layout;
+    larger.shown[at.section] |= 1U << at.quote;
+    const size_t longest = append_answer(&trial, hit, &larger);
+    larger.row_count = trial.row_count + 1;
+    if (longest <= EXCERPT_ROWS_MAX && larger.row_count <= rows)
+        *layout = larger;
+    buf_fini(&scratch);
+}
+
+/*
+ * Returns the logarithm of a quote's odds per row, or -INFINITY if the quote cannot be added next.
+ * Every section begins with its best quote, and every hit with its best section.
+ */
+static double rate_quote(const struct search_hit *hit, const struct answer_layout *layout,
+                         struct quote_place at, size_t columns)
+{
+    const struct hit_section *section = &hit->sections[at.section];
+    const struct hit_quote *quote = &section->quotes[at.quote];
+    const bool is_snippet = section->quote_count == 0;
+    double rows = (double)strlen(is_snippet ? section->snippet : quote->text) / (double)columns;
+
+    if ((layout->tried[at.section] >> at.quote & 1) != 0 ||
+        (layout->row_count == 0 && at.section > 0) ||
+        (layout->shown[at.section] == 0 && at.quote != hit_best_quote(section)))
+        return -INFINITY;
+    if (layout->shown[at.section] == 0)
+        rows += HEADING_COST * (at.section == 0 ? BRIEF_ROWS : 1);
+    return hit->quote_bonus + (is_snippet ? section->score : quote->score) -
+           log(rows + QUOTE_COST_ROWS);
+}
+
+/* Finds the quote with the best rate. The first hit is always shown; any other may be left out. */
+static bool find_next_quote(const struct search_hit *hits, const struct answer_layout *layouts,
+                            size_t count, struct quote_place *out)
+{
+    const size_t columns = output_columns();
+    double best = -INFINITY;
+
+    for (size_t h = 0; h < count && (h == 0 || layouts[0].row_count > 0); h++)
+        for (size_t i = 0; i == 0 || i < hits[h].section_count; i++)
+            for (size_t k = 0; k == 0 || k < hits[h].sections[i].quote_count; k++) {
+                const struct quote_place at = {h, i, k};
+                const double rate = rate_quote(&hits[h], &layouts[h], at, columns);
+
+                if (rate > best) {
+                    best = rate;
+                    *out = at;
+                }
+            }
+    return best > -INFINITY;
+}
+
+/*
+ * Fills the rows with the best quotes of at most ANSWER_HITS_MAX hits. The first quote is shown even
+ * if it does not fit. Returns the number of hits shown.
+ */
+static size_t append_answers(struct row_writer *s, const struct search_hit *hits, size_t count,
+                             size_t rows)
+{
+    struct answer_layout layouts[ANSWER_HITS_MAX] = {0};
+    size_t taken = 0, shown = 0;
+
+    for (struct quote_place at = {0}; find_next_quote(hits, layouts, count, &at);) {
+        struct answer_layout *layout = &layouts[at.hit];
+        const size_t others = taken - layout->row_count;
+        /* No empty row follows the last hit. */
+        const size_t room = others <= rows ? rows + 1 - others : 0;
+
+        try_quote(s, &hits[at.hit], at, taken == 0 ? SIZE_MAX : room, layout);
+        taken = others + layout->row_count;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (layouts[i].row_count == 0)
+            continue;
+        if (s->row_count > 0)
+            end_row(s);
+        (void)append_answer(s, &hits[i], &layouts[i]);
+        shown++;
+    }
+    return shown;
+}
+
+size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows)
+{
+    struct row_writer s = {.out = out, .query = &r->query, .cells_left = (int)output_columns()};
+
+    if (!r->query.is_question)
+        return append_keyword_hits(&s, r, rows);
+    if (rows < SIZE_MAX)
+        return append_answers(&s, r->hits, DI_MIN(r->count, (size_t)ANSWER_HITS_MAX), rows);
+    for (size_t i = 0; i < r->count; i++)
+        (void)append_answers(&s, &r->hits[i], 1, SIZE_MAX - 1);
     return r->count;
 }

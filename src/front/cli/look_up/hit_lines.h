@@ -7,7 +7,8 @@
 struct search_results;
 
 /*
- * Appends as many of the best hits as fit in `rows`, but at least one. Returns the number appended.
+ * Appends as many of the best hits as fit in `rows`, but at least one. SIZE_MAX shows all of
+ * them. Returns the number appended.
  */
 size_t hit_lines_format(struct buf *out, const struct search_results *r, size_t rows);
 
