@@ -159,15 +159,14 @@ TEST_WITH(a_link_that_leads_elsewhere_by_now_is_not_read, shelf_setup, shelf_tea
     buf_fini(&text);
 }
 
-TEST_WITH(a_link_to_an_early_text_is_confirmed_by_its_title, shelf_setup, shelf_teardown)
+TEST_WITH(a_link_to_a_text_is_confirmed_by_its_header, shelf_setup, shelf_teardown)
 {
     struct shelf *s = *state;
     char link[sizeof s->library + 16];
     struct buf text;
     buf_init(&text, 4096);
     shelf_write(s, "rfc-index.txt", INDEX);
-    shelf_write(s, "early",
-                "A. Bird                    May 1990\n\n\n               PIGEONS\n\n\nThey fly.\n");
+    shelf_write(s, "early", "A Working Group\nRequest for Comments: 10\n\n\nThey fly.\n");
     (void)snprintf(link, sizeof link, "%s/rfc10.txt", s->library);
     assert_int_equal(symlink("early", link), 0);
     struct cards *c = open_all(s);
