@@ -50,3 +50,21 @@ event copy listening
 copy=127.0.0.1:$(field port)
 eventually test -e copy.rfcs/rfc8602.txt
 expect 0 copied get 8602 --from "$copy" --share relayed
+
+echo 'a busy holder redirects nobody'
+document busy.rfcs 8604
+for row in yes:302 no:200; do
+    with_stopped_clock start_peer busy --reshare="${row%:*}"
+    say busy 'wait rfcs 1' status
+    event busy status
+    # Each port counts as another peer, and keeps its upload slot while the clock stands still.
+    for port in {5001..5020}; do
+        exec {client}<>"/dev/tcp/${at/://}"
+        printf 'GET RFC 8604 P2P-DI/1.0\r\nPort: %s\r\nRedirect: yes\r\nConnection: close\r\n\r\n' "$port" >&"$client"
+        cat <&"$client" >response.log
+        exec {client}<&-
+    done
+    has response.log "P2P-DI/1.0 ${row#*:} "
+    kill -KILL "${pid[busy]}"
+    ended busy 137
+done
