@@ -221,6 +221,14 @@ static void derive_cells(json_t *row)
         set_cell(row, "Version", "");
 }
 
+static const char *listed_reachability(json_t *tsv, const char *peer)
+{
+    for (size_t i = 0; i < json_array_size(tsv); i++)
+        if (strcmp(shelf_text(json_array_get(tsv, i), "Peer"), peer) == 0)
+            return shelf_text(json_array_get(tsv, i), "Reached");
+    return "";
+}
+
 json_t *compare_server_lists(void)
 {
     static const char *const requests[] = {"GET /" HTTP, "GET /peers.tsv" HTTP,
@@ -236,13 +244,16 @@ json_t *compare_server_lists(void)
 
     for (size_t i = 0; i < json_array_size(tsv); i++)
         derive_cells(json_array_get(tsv, i));
-    /* Only the page knows whether a reachable peer sends its metrics, and a bare port does not. */
+    /*
+     * Only the page knows whether a peer sends its metrics, and a bare port does not. The server
+     * also asks a peer that it has reached only before its restart.
+     */
     for (size_t i = 0; i < json_array_size(page); i++) {
         json_t *row = json_array_get(page, i);
 
         if (strcmp(shelf_text(row, "State"), "registered, but not responding") == 0) {
             set_cell(row, "State", "active");
-            set_cell(row, "Reachable", "yes");
+            set_cell(row, "Reachable", listed_reachability(tsv, shelf_text(row, "Peer")));
         } else if (strcmp(shelf_text(row, "Reachable"), "unknown") == 0) {
             set_cell(row, "Reachable", "no"); /* the other lists have one word for both */
         }

@@ -264,8 +264,11 @@ static void repeat_answer(void *sock)
 {
     struct sock *s = sock;
 
-    while (scene_receive(s)[0] != '\0')
+    for (const char *request = scene_receive(s); request[0] != '\0'; request = scene_receive(s)) {
+        if (scene_has(request, "PROBE")) /* it stands in for a peer, and is no stranger */
+            scene_send(s, OK "Cookie-Tag: yes\r\n\r\n");
         scene_send(s, "%s", answers[s->host->at]);
+    }
 }
 
 static void play_peer(struct host *h, const char *status, const char *body)

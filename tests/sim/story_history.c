@@ -161,7 +161,7 @@ void story_note_segment(const struct sock *from, const char *text)
 {
     const unsigned sender = from->host->at, receiver = host_of(&from->remote)->at;
 
-    if (begins(text, "GET "))
+    if (begins(text, "GET ") || (begins(text, "PROBE ") && strstr(text, "\nGET ") != NULL))
         history[sender].asked_us[receiver] = w.now_us;
     /* Hundreds of these take long on a thin line. A queue repeats them for an unreadable file. */
     if (begins(text, "P2P-DI/1.0 206 ") && w.now_us < plot.get_us + LOOK_UPS_US)

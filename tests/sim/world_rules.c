@@ -286,7 +286,7 @@ void rules_on_connect(struct proc *p, const struct addr *to)
 void rules_on_request(struct proc *p, const struct addr *to, const void *bytes, size_t len)
 {
     if (to->ip[15] != 1) {
-        if (p->peer != NULL && len > 8 && memcmp(bytes, "GET RFC ", 8) == 0)
+        if (p->peer != NULL && memmem(bytes, len, "GET RFC ", 8) != NULL)
             check_holder(p, to, "asks", GRACE_US);
         return;
     }

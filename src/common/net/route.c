@@ -439,7 +439,7 @@ enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
 
     *out = (struct route_conn){.fd = -1};
     a.route_count = current_routes(&to->addr, a.routes);
-    if (a.route_count > 0 && take_pending_conn(a.routes, out))
+    if (a.route_count > 0 && !to->has_wrong_peer && take_pending_conn(a.routes, out))
         return DI_OK;
     if (a.route_count == 0) {
         const enum di_err direct_err = connect_directly(to, deadline_us, true, cancel, out);

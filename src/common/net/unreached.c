@@ -15,6 +15,8 @@ static enum unreached_cause infer_cause(const struct wire_peer_row *row, enum di
     /* A caller may also time out while its connection is waiting for a free tunnel. */
     if (err == DI_NO_TUNNEL || (is_silent && row->tunnel.tag != 0 && net_tunnels_are_scarce()))
         return UNREACHED_TUNNEL_LIMIT;
+    if (err == DI_STRANGER)
+        return UNREACHED_STRANGER;
     if ((!is_silent && !refuses) || row->location == WIRE_PLACE_UNLISTED)
         return UNREACHED_UNKNOWN;
     if (row->is_dead)

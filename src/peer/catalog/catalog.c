@@ -288,6 +288,8 @@ enum sched_why catalog_failure_reason(enum di_err err)
     switch (err) {
     case DI_REFUSED:
         return SCHED_REFUSED;
+    case DI_STRANGER:
+        return SCHED_STRANGER;
     case DI_UNREACHABLE:
         return SCHED_UNREACHABLE;
     case DI_TIMEOUT:

@@ -68,7 +68,7 @@ bool lanes_start_locked(struct companion_sync *t);
 /* Has the holder declined the request immediately, as it does while it restarts or rereads a file? */
 static inline bool is_refusal(enum di_err err)
 {
-    return err == DI_REFUSED || err == DI_REMOTE;
+    return di_err_is_absence(err) || err == DI_REMOTE;
 }
 
 #endif

@@ -138,7 +138,7 @@ static void add_to_survey(struct neighbours_survey *s, const struct neighbour *e
     /*
      * A listed peer that refuses connections has exited. The server's list will show if it returns.
      */
-    const bool has_exited = e->is_listed && e->last_outcome == DI_REFUSED;
+    const bool has_exited = e->is_listed && di_err_is_absence(e->last_outcome);
     if (e->last_alive_us != 0 && !has_exited)
         s->any_absent = true;
     if (is_being_asked && e->row.tunnel.tag != 0)

@@ -209,7 +209,7 @@ void neighbours_release_request(struct neighbours *n, const struct addr *a, enum
     if (e != NULL) {
         if (outcome != DI_CANCELLED) {
             was_new = neighbour_is_new(e);
-            is_back = outcome == DI_OK && e->last_outcome == DI_REFUSED;
+            is_back = outcome == DI_OK && di_err_is_absence(e->last_outcome);
             is_reached_again = outcome == DI_OK && neighbour_was_unreachable(e);
             has_failed = outcome != DI_OK && outcome != e->last_outcome;
             record_index_stats(e, outcome, claim, progress);

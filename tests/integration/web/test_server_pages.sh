@@ -57,3 +57,15 @@ eventually redirects "http://$small/" "$rs/library"
 
 answers 400 "$small/list?since=abcd" "${browser[@]}"
 has page '<h1>Invalid address</h1>' '<form'
+
+# A restarted server asks the peers that it had reached. It has a new port, so none of them can renew.
+say large register
+event large registered
+eventually row_has "$large" '>active</span></td><td>yes<'
+kill "${pid[rs]}"
+ended rs 143
+freeze "${pid[large]}"
+with_factor 3 start_rs rs
+eventually redirects "http://$small/" "$rs/library"
+eventually row_has "$large" 'not responding</span></td><td>no<'
+kill -CONT "${pid[large]}"

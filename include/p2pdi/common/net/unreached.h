@@ -9,6 +9,7 @@
 enum unreached_cause {
     UNREACHED_UNKNOWN,      /* no sign of a network fault or that the peer exited */
     UNREACHED_EXITED,       /* the peer has exited without sending LEAVE */
+    UNREACHED_STRANGER,     /* another peer responds at its address */
     UNREACHED_TUNNEL_LIMIT, /* the server has reached its tunnel limit */
     UNREACHED_BEHIND_NAT,   /* NAT or a firewall blocks even the server's connections */
     UNREACHED_ISOLATED,     /* the server reaches the peer, but this machine does not */

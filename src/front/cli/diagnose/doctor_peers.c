@@ -8,6 +8,7 @@
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/fanout.h"
 #include "p2pdi/common/client/oneshot.h"
+#include "p2pdi/common/net/identity.h"
 #include "p2pdi/common/net/monitor.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/net/unreached.h"
@@ -19,6 +20,9 @@ static const struct {
     const char *text, *hint;
 } causes[UNREACHED_CAUSES] = {
     [UNREACHED_EXITED] = {"the connection was refused, so the peer has probably exited", ""},
+    [UNREACHED_STRANGER] = {"another peer has its address; either the peer or this machine has "
+                            "probably moved to another network",
+                            ""},
     [UNREACHED_ISOLATED] = {"the peer is probably on a Wi-Fi network with client isolation, in a "
                             "container on the server's machine, or on a sleeping laptop",
                             HINT_VERBATIM
@@ -92,7 +96,7 @@ static size_t report_failures_with_cause(struct doctor *d, const struct peer_pro
     if (named == NULL)
         return 0;
     addr_format(&named->addr, name);
-    if (cause == UNREACHED_EXITED)
+    if (cause == UNREACHED_EXITED || (cause == UNREACHED_STRANGER && named->tunnel.tag == 0))
         doctor_report(
             d, NOTE, "peers", "",
             "peer %s is registered but not responding (affects %zu of the %zu peers tested)", name,
@@ -123,6 +127,7 @@ void doctor_check_peers(struct doctor *d)
                           &t) != DI_OK ||
         t.count == 0)
         return;
+    net_identity_expect(t.rows, t.count);
     t.deadline_us = clock_mono_us() + timeout_for_urgency(oneshot_rtt(d->client), URGENCY_RESULT);
     fanout_run(&(struct fanout){.count = t.count, .query = probe_peer, .arg = &t});
     for (enum unreached_cause cause = 0; cause < UNREACHED_CAUSES; cause++)
