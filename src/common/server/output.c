@@ -113,7 +113,7 @@ static enum net_io send_pieces(const struct server_output *o, struct net_link *l
         total += len;
     }
     if (count == 0)
-        return NET_IO_BROKEN; /* a read failed, so the response cannot be completed */
+        return NET_IO_ENDED; /* a read failed, so the response cannot be completed */
 
     /*
      * Let the kernel delay a small packet only if more output remains and `max` allows sending it.

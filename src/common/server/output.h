@@ -44,8 +44,8 @@ static inline bool server_output_is_empty(const struct server_output *o)
 
 /*
  * Sends at most max bytes, and adds their number to *sent. max must not be 0. Returns NET_IO_DONE
- * once all output, or max bytes, have been sent. NET_IO_BROKEN also means that a piece could not be
- * read, or that memory ran out.
+ * once all output, or max bytes, have been sent. NET_IO_ENDED: a piece could not be read.
+ * NET_IO_BROKEN also means that memory ran out.
  */
 enum net_io server_output_send(struct server_output *o, struct net_link *l, uint64_t max,
                                uint64_t *sent);

@@ -148,7 +148,7 @@ TEST(everything_before_an_unreadable_piece_is_sent)
     sink.room = SIZE_MAX;
     fill(&o);
     server_output_add(&o, &(struct server_piece){.read = read_text, .len = 100, .arg = shared});
-    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_BROKEN);
+    assert_int_equal(server_output_send(&o, &door, UINT64_MAX, &sent), NET_IO_ENDED);
     assert_string_equal(sink.got, all);
     server_output_fini(&o);
 }
