@@ -100,7 +100,7 @@ void signed_list_print_file_state(struct events *e, const char *state, uint32_t 
 
 struct file_names {
     size_t count;
-    char text[LISTED_NAMES_MAX * (SUMS_NAME_SIZE + 2) + sizeof "..."];
+    char text[(LISTED_NAMES_MAX + 1) * (SUMS_NAME_SIZE + 2)]; /* the names, and "..." */
 };
 
 struct list_comparison {
