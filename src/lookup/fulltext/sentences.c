@@ -201,10 +201,12 @@ static enum di_err add_parts(struct sentences *list, const struct search_query *
         s.len = fitting_len(text);
         s.is_cut_at_end = s.len < text.n;
         find_terms(q, (struct slice){text.p, s.len}, &s);
+        text = trim_breaks((struct slice){text.p + s.len, text.n - s.len});
+        if (s.is_cut_at_start && s.terms == 0)
+            continue; /* such a fragment means nothing to a reader */
         if (!ARRAY_ROOM(list->items, list->count, list->cap))
             return DI_NOMEM;
         list->items[list->count++] = s;
-        text = trim_breaks((struct slice){text.p + s.len, text.n - s.len});
     }
     return DI_OK;
 }

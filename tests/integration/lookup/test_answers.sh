@@ -31,6 +31,7 @@ part '2.  Barley Soaking Time' 'This replaces Section 3 of RFC 8610.  Barley soa
 {
     part '2.  Gravy Boat Registry' 'Gravy has a gravy boat.  Each gravy boat MUST have a gravy label.'
     part '3.  Ladles' 'A ladle is a deep spoon.  A ladle MUST NOT hold 2 pints.'
+    part '4.  Lumps' "Lumps come$(printf ' on and on%.0s' {1..31}) until the very end."
 } | memo full.rfcs 8630 'The Gravy Protocol' ''
 for rfc in 8641 8642 8643; do
     part '2.  Sources' 'It follows RFC 8610.' | memo full.rfcs "$rfc" 'Geese' ''
@@ -56,6 +57,9 @@ asks() {
     has first.log '"section_title":"Introduction"' '"best":['
     first 'what is a ladle'
     has first.log '"section_title":"Ladles"' '"best":[0,24,' '"quotes":'
+    first 'why do lumps come'
+    has first.log '"sentence":"Lumps come on'
+    has_not first.log 'very end'
 }
 from=(--share full.rfcs)
 asks
