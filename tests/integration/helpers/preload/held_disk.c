@@ -5,14 +5,14 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-int fdatasync(int fd)
+int fdatasync(int fildes)
 {
-    char link[64], path[4096] = "";
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    if (readlink(link, path, sizeof path - 1) > 0 && strstr(path, ".part") != NULL) {
+    char fd_name[64], target[4096] = "";
+    (void)snprintf(fd_name, sizeof fd_name, "/proc/self/fd/%d", fildes);
+    if (readlink(fd_name, target, sizeof target - 1) > 0 && strstr(target, ".part") != NULL) {
         (void)close(open("held", O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
         while (access("released", F_OK) != 0)
             (void)usleep(100000);
     }
-    return (int)syscall(SYS_fdatasync, fd);
+    return (int)syscall(SYS_fdatasync, fildes);
 }
