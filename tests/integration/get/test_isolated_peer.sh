@@ -16,7 +16,7 @@ server_knows() {
     printf 'PQUERY P2P-DI/1.0\r\nLimit: 9\r\nHolds: all\r\nConnection: close\r\n\r\n' >&"$link"
     cat <&"$link" >rows
     exec {link}<&-
-    grep -q "^${outer[mate]}.*[[:blank:]]$1$" rows
+    [[ $(grep "^${outer[mate]}" rows | cut -f 12) == "$1" ]]
 }
 
 echo 'a get that meets no silent peer does not ask what the peers hold'
