@@ -171,10 +171,9 @@ int system_sync_disk(int fd)
     return syncfs(fd);
 }
 
-int system_write_back(int fd, bool should_wait)
+int system_write_back(int fd)
 {
-    return sync_file_range(fd, 0, 0,
-                           should_wait ? SYNC_FILE_RANGE_WAIT_BEFORE : SYNC_FILE_RANGE_WRITE);
+    return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
 const bool system_watches_files = true;

@@ -179,9 +179,9 @@ int system_sync_disk(int fd)
     return not_supported();
 }
 
-int system_write_back(int fd, bool should_wait)
+int system_write_back(int fd)
 {
-    (void)fd, (void)should_wait;
+    (void)fd;
     return not_supported();
 }
 

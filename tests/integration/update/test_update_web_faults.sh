@@ -62,22 +62,19 @@ for signal in TERM KILL; do
     [[ $(times_asked 8630) == 0 ]] || fail "a text has come again"
 done
 
-# Retry-After stops all lanes, and the wait is shown. The other lanes would stall for ever. An old curl needs one more
-# request to see that field.
-more=1
-! curl --help all | grep fail-with-body >/dev/null || more=0
+# Retry-After stops all lanes, and the wait is shown. The other lanes would stall for ever.
 for n in 8609 8617 8625; do how $n stall; done
 how 8601 after-stalls+429+2
 update 0 c "${mirror[@]}"
 is_whole c
 has update.err 'the site is busy (HTTP 429); waiting 2 s'
-(($(grep -c early requests.log) <= more)) || fail "it has not waited"
+(($(grep -c early requests.log) == 0)) || fail "it has not waited"
 for pause in 3600 date; do
     how 8601 503+$pause 503+$pause
     rm -f c/rfc8601.txt
     update 1 c "${mirror[@]}"
     has update.err 'asks clients to wait 60 minutes' 'the same command again later'
-    (($(times_asked 8601) <= 1 + more)) || fail "it asked for $(texts_asked)"
+    (($(times_asked 8601) <= 1)) || fail "it asked for $(texts_asked)"
 done
 rm site/rfc/*.how
 

@@ -106,11 +106,8 @@ FILE *system_scratch_file(void);
 
 /* Syncs all files on the disk that holds fd. */
 int system_sync_disk(int fd);
-/*
- * Starts writing a file's dirty pages to disk. With `should_wait`, instead waits for a write-back
- * that has already started, and reports a failed write.
- */
-int system_write_back(int fd, bool should_wait);
+/* Starts writing a file's dirty pages to disk. */
+int system_write_back(int fd);
 
 /*
  * Can the system report file changes and open writers? If not, the functions below fail with
