@@ -58,8 +58,11 @@ is_refused rfc0014.txt peer "${network[@]}"
 is_refused rfc0014.txt mirror "${network[@]}"
 is_refused rfc0014.txt open --json
 is_refused rfc0014.txt verify --repair --rs "$rs"
+is_refused rfc0014.txt update --from https://ann:secret@127.0.0.1:1/ 8602
+has run.err 'run the same command with --share'
+has_not run.err secret
 is_refused rfc0014.txt "${update[@]}"
-is_refused rfc0014.txt get 8602 "${network[@]}"
+is_refused rfc0014.txt get "${network[@]}" 8602
 follow_hint
 cmp b.rfcs/rfc8602.txt "$HOME/rfcs/rfc8602.txt"
 in_project 0 read 8601
