@@ -193,7 +193,10 @@ TEST_WITH(from_takes_an_index_that_came_before_its_holder_was_listed, programs_p
     shell("echo text >$DIR/full/rfc90004.txt");
     program_peer(&holder, 24, 100, "full", "--manual --listen $HOLDER");
     vt_wait(&holder, "4 here");
-    vt_send(&v, "i");
+    /* Until it registers, the holder is a stranger, unless the user types its address. */
+    char command[100];
+    snprintf(command, sizeof command, ":rfcquery %s" ENTER, getenv("HOLDER"));
+    vt_send(&v, command);
     vt_wait(&v, "4 known, 0 here");
     vt_send(&holder, "r");
     vt_wait(&v, "2 here");
