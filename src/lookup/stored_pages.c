@@ -72,10 +72,12 @@ static enum di_err fetch_pipelined(struct stored_pages *s, const struct page_pla
     char paths[PAGE_PLAN_MAX][REMOTE_PATH_SIZE];
     struct http_page pages[PAGE_PLAN_MAX];
     struct buf bodies[PAGE_PLAN_MAX];
-    size_t count = plan->count;
+    size_t count = plan->count, accepted = 0;
     /* A peer parses a text for each info page, and all responses share one deadline. */
-    if (plan->kind == PAGE_KIND_INFO || s->was_busy)
+    if (plan->kind == PAGE_KIND_INFO)
         count = DI_MIN(count, (size_t)FEW_PAGES);
+    if (s->window > 0)
+        count = DI_MIN(count, s->window);
     for (size_t i = 0; i < count; i++) {
         page_kind_write_path(plan->kind, plan->rfcs[i], paths[i]);
         buf_init(&bodies[i], PAGE_RESPONSE_MAX);
@@ -83,9 +85,14 @@ static enum di_err fetch_pipelined(struct stored_pages *s, const struct page_pla
     }
     const enum di_err err = oneshot_pages(client, peer, pages, count, deadline_us);
     for (size_t i = 0; i < count; i++) {
-        s->was_busy |= pages[i].err == DI_BUSY;
+        if (pages[i].err != DI_BUSY)
+            accepted++;
         store_page(s, plan->kind, plan->rfcs[i], pages[i].err, &bodies[i]);
     }
+    if (accepted < count)
+        s->window = DI_MAX(accepted / 2, (size_t)1);
+    else if (s->window > 0)
+        s->window++;
     return err;
 }
 

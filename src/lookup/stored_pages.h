@@ -32,7 +32,7 @@ struct stored_pages {
     struct stored_page *first;
     size_t size_bytes;
     bool has_batch_failed; /* the peer cannot send the notes of many RFCs in one response */
-    bool was_busy;         /* the peer has refused a request, so it gets fewer at once */
+    size_t window;         /* how many requests the peer gets at once; 0 until it has refused one */
 };
 
 void page_kind_write_path(enum page_kind kind, uint32_t rfc, char out[REMOTE_PATH_SIZE]);
