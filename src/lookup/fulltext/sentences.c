@@ -116,7 +116,8 @@ static struct slice next_sentence(struct slice *rest)
         const char c = p[n++];
         if (c == '\n' || c == BREAK)
             break;
-        const bool follows_full_stop = c == ' ' && n > 3 && p[n - 2] == '.' && p[n - 4] != '.';
+        const bool follows_full_stop =
+            c == ' ' && n > 3 && p[n - 2] == '.' && (p[n - 4] != '.' || text_is_digit(p[n - 3]));
         if (follows_full_stop && n < rest->n && !words_is_letter(p[n]))
             break;
     }

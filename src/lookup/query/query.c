@@ -221,6 +221,10 @@ bool query_asks_what_is(const struct search_query *q, struct search_query *subje
     size_t first = skip_what_is(q, pieces);
     if (first == 0 || q->quoted_terms != 0 || q->is_within_rfcs)
         return false;
+    /* "The dove colour" and "are grey doves" ask for a detail or a list, rather than a subject. */
+    if (q->term_count > 1 && (is_piece_in_list("|are|", &pieces[first - 1]) ||
+                              is_piece_in_list("|the|", &pieces[first])))
+        return false;
     if (first + 1 < count && is_piece_in_list("|a|an|the|", &pieces[first]))
         first++;
     struct slice name = slice_of(pieces[first].text.p);

@@ -31,6 +31,9 @@ part '2.  Barley Soaking Time' 'This replaces Section 3 of RFC 8610.  Barley soa
 {
     part '2.  Gravy Boat Registry' 'Gravy has a gravy boat.  Each gravy boat MUST have a gravy label.'
     part '3.  Ladles' 'A ladle is a deep spoon.  A ladle MUST NOT hold 2 pints.'
+    part '5.  Spoons' 'Spoons are described in Section 3.1.2.  A whisk MUST be rinsed.'
+    part '6.  Saucepans' 'Copper saucepans are common.  They shine.  They ring.  They last.  They cost.  They dent.' \
+        'When the evening is over and the guests have left the house, the cook takes the copper saucepans to the sink.'
     part '4.  Lumps' "Lumps come$(printf ' on and on%.0s' {1..31}) until the very end."
 } | memo full.rfcs 8630 'The Gravy Protocol' ''
 for rfc in 8641 8642 8643; do
@@ -57,6 +60,10 @@ asks() {
     has first.log '"section_title":"Introduction"' '"best":['
     first 'what is a ladle'
     has first.log '"section_title":"Ladles"' '"best":[0,24,' '"quotes":'
+    first 'does a whisk have to be rinsed'
+    has first.log '"sentence":"A whisk MUST be rinsed."'
+    first 'copper saucepans sink'
+    has first.log '"text":"When the evening'
     first 'why do lumps come'
     has first.log '"sentence":"Lumps come on'
     has_not first.log 'very end'

@@ -94,7 +94,8 @@ marmalade lids|8601 Lids*|a topic within the RFC
 scone raisins|8608 Raisins/Scone Grammar*|the title and a heading make up the query
 scone cream|8608 Cream*|other RFCs cite the RFC for this topic
 marmalade registry|8601 Marmalade Registry*|a topic in an IANA section
-what is marmalade|8601 Marmalade Registry*|a question
+what is marmalade|8601 Abstract/Lids|a question for the subject
+where is marmalade|8601 Marmalade Registry*|another question
 "marmalade"|8601 Marmalade Registry*|a quotation
 rfc 8601 marmalade|8601 Marmalade Registry*|a search within an RFC
 use_spoon|8606 Sending*|an identifier

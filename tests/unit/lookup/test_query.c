@@ -189,7 +189,10 @@ TEST(a_query_says_if_it_was_cut)
 TEST(what_is_names_a_subject_unless_it_asks_for_a_detail)
 {
     static const char *const cases[][2] = {{"what is QUIC", "QUIC"},
-                                           {"What are the grey doves ?", "grey doves"},
+                                           {"What is a grey dove ?", "grey dove"},
+                                           {"what are the doves", "doves"},
+                                           {"what are grey doves", NULL},
+                                           {"what is the dove colour", NULL},
                                            {"what's a JWT?", "JWT"},
                                            {"what is a", "a"},
                                            {"what is the port of SSH", NULL},
