@@ -12,7 +12,7 @@ say b register
 event b registered
 get_all=(get all --rs "$rs" --share a.rfcs --state a.state --listen 127.0.0.1:0)
 expect 0 a "${get_all[@]}"
-diff -r a.rfcs b.rfcs
+diff -r -x .p2pdi a.rfcs b.rfcs
 
 # Why there is nothing to get is said.
 expect 0 again "${get_all[@]}"

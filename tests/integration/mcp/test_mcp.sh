@@ -78,7 +78,7 @@ done <<'END'
 read|{"rfc":20.0,"section":2.0,"page":"1.0"}|They are dry|
 read|{"rfc":"20#2","section":"","page":""}|20#2 Lofts|page was ignored because it is empty or 0
 read|{"rfc":"20#1","section":"2"}|20#2 Lofts|section 1 in the argument rfc was ignored
-read|{"rfc":20,"section":"2-3"}|20#2 Lofts|Ranges of sections are not supported
+read|{"rfc":20,"section":"2-9"}|20#2 Lofts|Ranges of sections are not supported
 read|{"rfc":10,"section":0,"page":0}|Birds fly home|section was ignored because it is empty or 0
 read|{"rfc":10,"section":[],"page":false}|Birds fly home|section was ignored because it is empty or 0
 read|{"rfc":10,"share":".","\u001bid":1}|unknown argument \" id\"|only these arguments: rfc section page
@@ -102,6 +102,7 @@ read|{"rfc":20.5}|rfc is invalid
 read|{"number":20}|only these arguments: rfc section page
 read|{"rfc":20,"section":3.10}|If you meant 3.10, pass it as a string
 read|{"rfc":20,"section":["3"]}|section is invalid
+read|{"rfc":20,"section":"2-3"}|Ranges of sections are not supported
 read|{"rfc":20,"section":"0"}|has no section 0
 read|{"rfc":20,"section":"../\u001b"}|RFC 20 has no section ../;
 read|{"rfc":20,"page":1.5}|page is invalid
