@@ -152,18 +152,22 @@ static void query_updates(struct rounds *r)
     (void)query_many(r->queries, &query);
 }
 
-void rounds_follow_holder(struct rounds *r, const struct addr *holder)
+bool rounds_follow_holder(struct rounds *r, const struct addr *holder)
 {
     r->is_list_current = false;
     r->unavailable_since_us = 0;
     r->pause_us = ROUND_EVERY_US;
-    if (!polls_maintain_one(r->polls, holder, POLL_MIN_S)) {
+
+    const bool is_polled = polls_maintain_one(r->polls, holder, POLL_MIN_S);
+
+    if (!is_polled) {
         struct query query = purpose_make_query(ASK_UPDATES, clock_mono_us());
 
         query.selector.only_peer = holder;
         (void)query_many(r->queries, &query);
     }
     downloads_trim_idle_conns(r->queries->downloads);
+    return is_polled;
 }
 
 void rounds_find_more_holders(struct rounds *r)

@@ -38,9 +38,9 @@ bool rounds_run(struct rounds *r);
 void rounds_find_more_holders(struct rounds *r);
 /*
  * Replaces a round while all wanted documents must come from this holder. Asks only the holder, for
- * the documents that it has acquired meanwhile.
+ * the documents that it has acquired meanwhile. Returns whether a long poll to the holder is open.
  */
-void rounds_follow_holder(struct rounds *r, const struct addr *holder);
+bool rounds_follow_holder(struct rounds *r, const struct addr *holder);
 /* Is the swarm too large for its peers to long-poll the server? */
 bool rounds_is_large_swarm(const struct rounds *r);
 /* Sets r->ttls_due_us, as if a full peer list had just arrived. */

@@ -5,8 +5,8 @@
  * (query_rounds.c). A round runs every second while a caller is waiting for documents, and
  * immediately when a wanted document has no holder left. Otherwise the pauses grow. Between rounds,
  * the thread keeps long polls open to the server and to a few neighbours, the partners (polls.c).
- * While everything must come from one named holder, and that holder delivers, the thread asks only
- * that holder.
+ * While everything must come from one named holder, and that holder delivers, there are no
+ * rounds, and that holder is the only partner.
  */
 #include "p2pdi/peer/discover/seeker.h"
 
@@ -34,6 +34,7 @@
  * downloads on a slow link.
  */
 #define FEW_DOCUMENTS 16
+#define NAMED_HOLDER_POLL_S 30 /* the wait of the long poll to the server beside a named holder */
 /* How often to search for further holders while a few documents are downloading. */
 #define HOLDER_SEARCH_INTERVAL_US (10 * CLOCK_US_PER_S)
 
@@ -378,7 +379,10 @@ static void await_few_downloads_locked(struct seeker *s)
     lock_acquire(&s->lock);
 }
 
-/* Follows the named holder's index, in place of each round and of the other long polls. */
+/*
+ * Follows the named holder's index, in place of each round and of the other long polls. One long
+ * poll to the server stays open, so that the peer learns when the holder leaves or moves.
+ */
 static void follow_holder_locked(struct seeker *s, const struct addr *holder, int64_t next_round_us)
 {
     lock_assert_held(&s->lock);
@@ -390,9 +394,13 @@ static void follow_holder_locked(struct seeker *s, const struct addr *holder, in
     s->has_polled = true;
     if (s->poll_pause_count > 0)
         return;
+    net_waker_reset(s->poll_waker);
+    s->is_polling = true;
     lock_release(&s->lock);
-    rounds_follow_holder(&s->rounds, holder);
+    const bool is_polled = rounds_follow_holder(&s->rounds, holder);
+    (void)poll_server(s, clock_mono_us(), is_polled ? NAMED_HOLDER_POLL_S : POLL_MIN_S, false);
     lock_acquire(&s->lock);
+    s->is_polling = false;
 }
 
 /* Ends the long polls, and waits until there is work again. */
