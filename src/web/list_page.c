@@ -27,7 +27,7 @@ struct rfc_listing {
         enum pattern_grade title_match;
         enum rfc_standing standing;
         bool is_local, has_title;
-    } * entries;
+    } *entries;
     size_t count, local_count;
     size_t undescribed_count; /* RFCs of other peers whose year and status are unknown */
     size_t hidden_count;      /* RFCs omitted because other titles match the filter better */

@@ -57,14 +57,14 @@ static void print_references(const struct rfc_text *t)
 {
     for (size_t i = 0; i < t->reference_count; i++)
         printf("%u\t%u\t%c\t%s\n", t->rfc, t->references[i].rfc, "uni"[t->references[i].kind],
-               t -> references[i].label);
+               t->references[i].label);
 }
 
 static void print_links(const struct rfc_text *t)
 {
     for (const struct rfc_link *l = t->links; l != NULL && l < t->links + t->link_count; l++)
-        printf("%u\t%c\t%u\t%s\t%u\t%.*s\n", t->rfc, "cs"[l->kind], l -> rfc, l -> section,
-               t -> lines[l->line].source_line, l->to - l->from, t->lines[l->line].text + l->from);
+        printf("%u\t%c\t%u\t%s\t%u\t%.*s\n", t->rfc, "cs"[l->kind], l->rfc, l->section,
+               t->lines[l->line].source_line, l->to - l->from, t->lines[l->line].text + l->from);
 }
 
 /* Prints each line with the kind of its block and its part. */
@@ -78,7 +78,7 @@ static void print_blocks(const struct rfc_text *t)
     for (const struct rfc_block *b = blocks; b != NULL && b < blocks + count; b++)
         for (size_t i = b->line; i < b->end; i++)
             printf("%u\t%c%c\t%s\n", t->rfc, (i == b->line ? "SPHA" : "spha")[b->kind],
-                   "bhatxcr"[t->lines[i].part], t -> lines[i].text);
+                   "bhatxcr"[t->lines[i].part], t->lines[i].text);
     free(blocks);
 }
 

@@ -18,7 +18,7 @@ static struct report {
     unsigned steps;
     char step[STEPS_SHOWN][160]; /* a ring of the last steps */
     char difference[1024];
-} * report;
+} *report;
 static struct prng prng;
 
 static uint64_t number_in(const char *variable, uint64_t otherwise)

@@ -8,7 +8,7 @@ static const struct doubt {
     size_t peer; /* the row that the next two are about */
     bool is_unasked, has_failed;
     size_t unshown_rfcs; /* the peer knows them, but the screen has no rows for them yet */
-} * doubt;
+} *doubt;
 
 typeof(model_fill) __real_model_fill, __wrap_model_fill;
 

@@ -447,7 +447,7 @@ const int vt_sizes[3][2] = {{24, 80}, {30, 100}, {50, 160}};
 
 void vt_play(struct vt *v, const struct vt_step *steps)
 {
-    static void (*const waits[])(struct vt * v, const char *text) = {
+    static void (*const waits[])(struct vt *v, const char *text) = {
         [SHOWS] = vt_wait,     [HIDES] = vt_wait_gone,   [SELECTS] = vt_wait_reversed,
         [RUNS] = wait_command, [DRAWS] = vt_wait_stored,
     };

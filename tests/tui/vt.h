@@ -143,14 +143,8 @@ struct vt_play {
     int rows, cols; /* 0: at each of vt_sizes */
     const char *extra;
 };
-#define PLAY(steps, scene, rows, cols)                                                             \
-    {                                                                                              \
-#steps, steps, scene, rows, cols, NULL                                                     \
-    }
-#define PLAY_AT_EACH_SIZE(steps, scene)                                                            \
-    {                                                                                              \
-#steps, steps, scene, 0, 0, NULL                                                           \
-    }
+#define PLAY(steps, scene, rows, cols) {#steps, steps, scene, rows, cols, NULL}
+#define PLAY_AT_EACH_SIZE(steps, scene) {#steps, steps, scene, 0, 0, NULL}
 
 /* The sizes at which whole screens are compared: rows and columns. */
 extern const int vt_sizes[3][2];

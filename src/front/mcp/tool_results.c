@@ -445,7 +445,7 @@ static enum di_err run_search(struct tool_result *a)
 enum di_err mcp_run_tool(struct lookup_session *session, const struct mcp_call *call,
                          struct buf *out, enum cli_exit *code)
 {
-    static enum di_err (*const handlers[])(struct tool_result * a) = {
+    static enum di_err (*const handlers[])(struct tool_result *a) = {
         [MCP_SEARCH] = run_search, [MCP_READ] = run_section_tool,
         [MCP_INFO] = run_info,     [MCP_REQUIREMENTS] = run_section_tool,
         [MCP_DIFF] = run_diff,     [MCP_GRAMMAR] = run_section_tool};

@@ -82,8 +82,8 @@ enum di_err quotes_add_passage(struct quote_finder *f, const struct quote_source
 
 void hit_set_quote_bonus(struct search_hit *hit, double extra_score)
 {
-    const float cues[CUE_COUNT] = {
-        [CUE_EXTRA_SCORE] = (float)extra_score, [CUE_OBSOLETE] = hit->is_obsolete};
+    const float cues[CUE_COUNT] = {[CUE_EXTRA_SCORE] = (float)extra_score,
+                                   [CUE_OBSOLETE] = hit->is_obsolete};
     hit->quote_bonus = cues_score(cues);
 }
 

@@ -75,7 +75,7 @@ void diff_append_part(struct buf *out, const struct diff_part *p, bool has_headi
 struct word_list {
     struct word {
         struct slice prefix, text; /* `prefix` is the white space and bullets before the word */
-    } * words;
+    } *words;
     uint64_t *hashes;
     bool *is_unchanged;
     size_t count, cap;

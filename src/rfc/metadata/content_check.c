@@ -11,10 +11,7 @@
 #define ALTERNATING_MIN 8 /* this many bytes, of which every second is a NUL, indicate UTF-16 */
 
 #define ARCHIVE_REASON "it is compressed or archived; unpack it first"
-#define SIGNATURE(bytes, why)                                                                      \
-    {                                                                                              \
-        {bytes, sizeof(bytes) - 1}, why                                                            \
-    }
+#define SIGNATURE(bytes, why) {{bytes, sizeof(bytes) - 1}, why}
 
 /* Signatures of other file types. */
 static const struct {

@@ -218,7 +218,7 @@ struct note_writer {
     struct added_line {
         size_t insert_before; /* the line of the RFC before which this line is inserted */
         struct rfc_line line;
-    } * lines;
+    } *lines;
     size_t count, cap;
     size_t insert_before;
     enum rfc_note note_kind;

@@ -22,8 +22,8 @@
 #define BUDGET_PASSES 16 /* search budget, in passes over the RFC and the quotations */
 #define STEP_COST 8      /* budget, in bytes, charged for visiting a hash entry, line or section */
 
-static const bool is_ignored_char[256] = {
-    [' '] = true, ['|'] = true, ['^'] = true, ['-'] = true, ['"'] = true, ['\''] = true};
+static const bool is_ignored_char[256] = {[' '] = true, ['|'] = true, ['^'] = true,
+                                          ['-'] = true, ['"'] = true, ['\''] = true};
 
 struct stripped_text {
     char *bytes;

@@ -8,9 +8,9 @@ static const char *const levels[] = {[SNAP_ERROR] = "E", [SNAP_WARN] = "W",    [
 
 static unsigned level_style(const void *row)
 {
-    static const unsigned styles[] = {
-        [SNAP_ERROR] = STYLE_BAD, [SNAP_WARN] = STYLE_BUSY,   [SNAP_RESULT] = STYLE_TEXT,
-        [SNAP_INFO] = STYLE_TEXT, [SNAP_MESSAGE] = STYLE_DIM, [SNAP_DEBUG] = STYLE_DIM};
+    static const unsigned styles[] = {[SNAP_ERROR] = STYLE_BAD,   [SNAP_WARN] = STYLE_BUSY,
+                                      [SNAP_RESULT] = STYLE_TEXT, [SNAP_INFO] = STYLE_TEXT,
+                                      [SNAP_MESSAGE] = STYLE_DIM, [SNAP_DEBUG] = STYLE_DIM};
 
     return styles[((const struct snap_log_line *)row)->level];
 }

@@ -66,7 +66,7 @@ has calls ripgrep
 has_not calls redis-server nginx transmission-daemon opentracker
 
 play apt-get :
-play clang-format :
+play clang-format-22 :
 env -i PATH="$work/bin" make -s -C "${deps%/contrib/*}" format FORMATTED= >make.log 2>&1 || fail 'make format fails: see make.log'
 has_not make.log installing
 

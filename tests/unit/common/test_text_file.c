@@ -8,10 +8,7 @@
 
 #include "p2pdi/common/base/text_file.h"
 
-#define BYTES(literal)                                                                             \
-    {                                                                                              \
-        (literal), sizeof(literal) - 1                                                             \
-    }
+#define BYTES(literal) {(literal), sizeof(literal) - 1}
 
 static const struct {
     const char *what;

@@ -259,10 +259,7 @@ static void see(void *arg, uint64_t key, struct slice name, struct slice value)
     "A\x94\x8c\x03TTL\x94M \x1cua\x8c\x04"                                                         \
     "8610\x94]\x94}\x94(h\x04h\x05h\x06K\x05uau."
 
-#define BYTES(text)                                                                                \
-    {                                                                                              \
-        (text), sizeof(text) - 1                                                                   \
-    }
+#define BYTES(text) {(text), sizeof(text) - 1}
 static const struct slice by_python[] = {BYTES(P0), BYTES(P2), BYTES(P4)};
 
 TEST(pickles_of_each_protocol_are_read)

@@ -12,7 +12,7 @@
         ENTRY(20, "Doves", "(Obsoleted by RFC30, RFC31)") ENTRY(30, "Lofts", "(Also BCP7)")        \
             ENTRY(31, "Rings", "(Updates RFC30) (Also BCP7)")
 #define ENTRY(n, title, more)                                                                      \
-#n " " title ". A. Bird. May 1990. (Format: TXT) " more " (Status: HISTORIC) (DOI: x)\n\n"
+    #n " " title ". A. Bird. May 1990. (Format: TXT) " more " (Status: HISTORIC) (DOI: x)\n\n"
 #define ERRATUM(id, state)                                                                         \
     "{\"errata_id\":\"" #id "\",\"doc-id\":\"RFC20\",\"errata_status_code\":\"" state "\"}"
 

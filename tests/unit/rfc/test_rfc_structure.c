@@ -170,7 +170,7 @@ static void see_references(const char *text)
 {
     read_text(text);
     for (size_t i = 0; i < t->reference_count; i++)
-        buf_printf(&seen, "%c %s %u;", "uni"[t->references[i].kind], t -> references[i].label,
+        buf_printf(&seen, "%c %s %u;", "uni"[t->references[i].kind], t->references[i].label,
                    t->references[i].rfc);
 }
 

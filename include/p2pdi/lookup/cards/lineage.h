@@ -9,7 +9,7 @@
 struct lineage {
     struct lineage_step {
         uint32_t from, to;
-    } * steps[2]; /* indexed by direction; each sorted */
+    } *steps[2]; /* indexed by direction; each sorted */
     size_t count, cap[2];
     bool has_failed; /* steps were dropped: out of memory, or too many */
 };

@@ -74,14 +74,14 @@ struct rfc_info {
     enum rfc_standing standing;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
-    } * sections;
+    } *sections;
     size_t section_count, section_cap;
     struct info_erratum {
         uint32_t id;
         enum rfc_erratum_state state;
         bool is_technical;
         char section[64];
-    } * errata;
+    } *errata;
     size_t erratum_count, erratum_cap;
 };
 

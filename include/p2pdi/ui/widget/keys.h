@@ -31,7 +31,7 @@ enum key_context {
 #define KEY_IN_TABLE_OR_DEMO (KEY_IN_TABLE | KEY_IN_DEMO)
 #define KEY_IN_PEER_OR_READER (KEY_IN_PEER | KEY_IN_READER)
 
-#define KEY_CTRL(c) ((c)&0x1f)
+#define KEY_CTRL(c) ((c) & 0x1f)
 #define KEY_ESC 27
 
 /* The sections of the help. The keys of a section are adjacent in the table. */

@@ -35,7 +35,7 @@ static struct {
     struct {
         _Atomic(int64_t) id, idle_waits;
     } thread[THREADS_MAX];
-} * shared;
+} *shared;
 
 __attribute__((constructor)) static void begin(void)
 {
