@@ -21,7 +21,7 @@ struct child {
 
 /* Starts the program with argv. Call child_fini afterwards, even on failure. */
 enum di_err child_start(struct child *c, const char *program, const char *const argv[],
-                        const char *log) DI_MUST_CHECK;
+                        const char *log);
 /* Initialises the struct, so that child_fini is safe even if the child is never started. */
 void child_init(struct child *c);
 /* Kills the child if it is still running, reaps it, and closes its pipes. */
@@ -36,7 +36,7 @@ void child_fill_pollfds(const struct child *c, struct pollfd fds[2]);
  * Writes and reads without blocking. Fails with DI_NOMEM, DI_LIMIT (line too long) or a system
  * error.
  */
-enum di_err child_handle_io(struct child *c, const struct pollfd fds[2]) DI_MUST_CHECK;
+enum di_err child_handle_io(struct child *c, const struct pollfd fds[2]);
 /*
  * Reaps the child if it has exited and its output is closed, and sets c->wait_status. Returns true
  * only from the call that reaps it. Never blocks.

@@ -224,7 +224,7 @@ void leader_conn_close(struct leader_conn *t, const char *why)
     if (why != NULL && t->request_stream != NULL) {
         net_stream_set_waker(t->request_stream, NULL);
         /* If the message is lost, the leader still notices that the connections close. */
-        (void)!leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
+        (void)leader_conn_send(t, (struct experiment_message){EXPERIMENT_MSG_LEAVE, .text = why});
     }
     net_waker_wake(t->cancel);
     close_if_open(t->order_pipe[0]);

@@ -29,7 +29,7 @@ struct leader_conn {
  */
 enum di_err leader_conn_open(struct leader_conn *t, const char *invitation,
                              struct net_waker *cancel, struct experiment_message *welcome,
-                             char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                             char why[DI_LONG_WHY_SIZE]);
 /*
  * Closes the connections. First sends `why` to the leader as the reason for leaving, unless it is
  * NULL.
@@ -44,13 +44,12 @@ bool leader_conn_await_orders(struct leader_conn *t, int64_t until_us);
  * Reads orders into t->orders. Call it when t->order_pipe[0] is readable. Fails at the end of the
  * order stream.
  */
-enum di_err leader_conn_read_orders(struct leader_conn *t) DI_MUST_CHECK;
+enum di_err leader_conn_read_orders(struct leader_conn *t);
 /* Sends a message with this guest's token. */
-enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m) DI_MUST_CHECK;
+enum di_err leader_conn_send(struct leader_conn *t, struct experiment_message m);
 /* Sends `bytes` zero bytes, so that the leader can measure the link rate. */
-enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes) DI_MUST_CHECK;
+enum di_err leader_conn_send_filler(struct leader_conn *t, uint64_t bytes);
 /* Receives a response of `bytes` bytes, and appends it to `out` unless that is NULL. */
-enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct buf *out)
-    DI_MUST_CHECK;
+enum di_err leader_conn_receive(struct leader_conn *t, uint64_t bytes, struct buf *out);
 
 #endif

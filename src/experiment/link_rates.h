@@ -8,8 +8,7 @@
  * Sets up_bps and down_bps of all computers in runner->result, which takes about a second each.
  * Errors as for run_task.
  */
-enum di_err link_rates_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err link_rates_measure(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE]);
 /*
  * Do the first two guests share one channel, as on Wi-Fi? Takes about three seconds. Returns false
  * on failure.

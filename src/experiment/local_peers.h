@@ -44,30 +44,30 @@ void local_peers_reset(struct local_peers *s);
  * sequence. Can also return DI_MISMATCH, an error from `on_report`, or a system error.
  */
 enum di_err local_peers_execute_order(struct local_peers *s, const struct experiment_message *order,
-                                      char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                                      char why[DI_LONG_WHY_SIZE]);
 /*
  * Starts the registration server as a child, whose events are reported like a peer's. Only for a
  * leader without guests, after EXPERIMENT_MSG_TASK.
  */
-enum di_err local_peers_start_rs(struct local_peers *s, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err local_peers_start_rs(struct local_peers *s, char why[DI_LONG_WHY_SIZE]);
 void local_peers_stop_rs(const struct local_peers *s);
 /*
  * Starts the extra peer, which sends one request of each kind and then exits. It downloads `rfc`
  * from P0, whose ID is `p0_id` and whose upload limit is lifted. Leader only.
  */
 enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port, uint32_t p0_id,
-                                         uint32_t rfc, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                                         uint32_t rfc, char why[DI_LONG_WHY_SIZE]);
 
 /*
  * Polls the children briefly, and reports their output. Also polls the caller's two descriptors
  * (-1: none), and sets their revents.
  */
-enum di_err local_peers_poll(struct local_peers *s, struct pollfd others[2]) DI_MUST_CHECK;
+enum di_err local_peers_poll(struct local_peers *s, struct pollfd others[2]);
 /*
  * Runs an interactive peer with an empty library, until it exits or interrupt_fd is readable. The
  * children's events are not reported meanwhile, so the user may kill one of them.
  */
 enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port, int interrupt_fd,
-                                        char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                                        char why[DI_LONG_WHY_SIZE]);
 
 #endif

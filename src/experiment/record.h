@@ -9,6 +9,6 @@
  * timed part of a run, because it lifts P0's upload limit. A failure of the extra peer is only
  * stored in the recording. Errors: DI_CANCELLED, DI_NOMEM, and failures of the run's own processes.
  */
-enum di_err record_messages(struct run *r) DI_MUST_CHECK;
+enum di_err record_messages(struct run *r);
 
 #endif

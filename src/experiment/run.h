@@ -12,6 +12,6 @@
  * failure.
  */
 enum di_err run_task(struct experiment_runner *runner, enum experiment_task task,
-                     struct experiment_run *out, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                     struct experiment_run *out, char why[DI_LONG_WHY_SIZE]);
 
 #endif

@@ -31,7 +31,7 @@ struct experiment_runner {
  * DI_CANCELLED if cfg.interrupt_fd is readable.
  */
 enum di_err experiment_poll(struct experiment_runner *runner, experiment_report_fn *on_report,
-                            void *arg) DI_MUST_CHECK;
+                            void *arg);
 /* Formats an error message into `why`, and returns err. */
 enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const char *fmt, ...)
     DI_PRINTF(3, 4);
@@ -39,7 +39,7 @@ enum di_err experiment_fail(char why[DI_LONG_WHY_SIZE], enum di_err err, const c
  * Blames a failure on `computer`: writes its name and `reason` into `why`, and returns DI_REMOTE.
  */
 enum di_err experiment_blame_computer(struct experiment_runner *runner, size_t computer,
-                                      const char *reason, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                                      const char *reason, char why[DI_LONG_WHY_SIZE]);
 
 #define MISSED_ALL UINT64_MAX
 
@@ -97,8 +97,7 @@ size_t run_peer_count(const struct run *r);
  */
 const struct addr *run_holder_addr(const struct run *r, size_t requester, size_t holder);
 void run_enter_phase(struct run *r, enum experiment_phase phase);
-enum di_err run_send_order(struct run *r, size_t computer, const struct experiment_message *m)
-    DI_MUST_CHECK;
+enum di_err run_send_order(struct run *r, size_t computer, const struct experiment_message *m);
 /* Handles a report from a computer. `arg` is the struct run. */
 experiment_report_fn run_on_report;
 
@@ -109,9 +108,8 @@ experiment_report_fn run_on_report;
  * return DI_TIMEOUT, DI_CANCELLED, or the error caused by a child's events or exit. r->why then
  * holds the message, which includes `step_name`.
  */
-enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const char *step_name)
-    DI_MUST_CHECK;
+enum di_err run_wait_rs(struct run *r, enum experiment_event_kind kind, const char *step_name);
 enum di_err run_wait_peers(struct run *r, enum experiment_event_kind kind, uint64_t min_count,
-                           const char *step_name) DI_MUST_CHECK;
+                           const char *step_name);
 
 #endif

@@ -99,8 +99,7 @@ void lookup_begin_step(struct lookup *c, const char *sentence);
  * Opens these parts of a library's cards, if the library exists. For queries that use a library
  * other than c->current_library.
  */
-enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
-    DI_MUST_CHECK;
+enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts);
 void lookup_close_files(struct lookup_library *l);
 /* Frees the texts that were downloaded ahead. */
 void lookup_drop_texts(struct lookup *c);
@@ -110,8 +109,7 @@ void lookup_release_peers(struct lookup *c);
  * Opens these parts of the current library's cards, and calls `query` unless it is NULL. If a file
  * turns out to be damaged, both steps are repeated, so `query` must discard its earlier results.
  */
-enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *query, void *arg)
-    DI_MUST_CHECK;
+enum di_err lookup_run_query(struct lookup *c, unsigned parts, lookup_query_fn *query, void *arg);
 /* Returns the peers, or NULL if there are none. Begins the step "waiting for other peers". */
 struct remote_peers *lookup_get_peers(struct lookup *c, enum lookup_need need);
 /* Like lookup_get_peers, but returns only the peers that may receive the user's query. */
@@ -120,7 +118,7 @@ struct remote_peers *lookup_get_search_peers(struct lookup *c, enum lookup_need 
 /* Loads a library's saved index, so that a peer need only send what differs. Any thread. */
 void lookup_load_base_index(const struct lookup *c, struct buf *table);
 /* Runs a round with all peers, like remote_peers_run_round. DI_CANCELLED: the caller cancelled. */
-enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r) DI_MUST_CHECK;
+enum di_err lookup_run_round(struct lookup *c, struct lookup_round *r);
 
 /* ---- lookup_gaps.c --------------------------------------------------------------------------- */
 
@@ -133,8 +131,7 @@ void lookup_begin_gaps(struct lookup *c, struct lookup_gaps *gaps);
  * Finishes a result, and regenerates the warnings for its gaps. Returns err, or DI_CANCELLED if the
  * lookup was cancelled.
  */
-enum di_err lookup_end_gaps(struct lookup *c, struct lookup_gaps *gaps, enum di_err err)
-    DI_MUST_CHECK;
+enum di_err lookup_end_gaps(struct lookup *c, struct lookup_gaps *gaps, enum di_err err);
 /*
  * Records that the result shows whether an RFC is current, so that the user is warned if
  * rfc-index.txt is missing or old.
@@ -204,15 +201,15 @@ enum di_err lookup_read_current_text(struct lookup *c, uint32_t rfc, struct buf 
  * cards to open.
  */
 enum di_err lookup_read_local_text(struct lookup *c, enum lookup_library_id first, unsigned parts,
-                                   uint32_t rfc, struct buf *out) DI_MUST_CHECK;
+                                   uint32_t rfc, struct buf *out);
 /* Downloads a text into memory. Errors as for text_err in struct lookup_rfc. */
-enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out) DI_MUST_CHECK;
+enum di_err lookup_fetch_text(struct lookup *c, uint32_t rfc, struct buf *out);
 /*
  * Downloads optional texts in parallel for lookup_fetch_text, and does not wait for busy peers.
  * Adds those that are unavailable to `missing`.
  */
 enum di_err lookup_prefetch_texts(struct lookup *c, const struct rfc_relatives *rfcs,
-                                  struct rfc_relatives *missing) DI_MUST_CHECK;
+                                  struct rfc_relatives *missing);
 /* Would the text have to be downloaded, and could it share a batch with others? */
 bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc);
 /*
@@ -224,7 +221,7 @@ bool lookup_can_prefetch_text(struct lookup *c, uint32_t rfc);
  */
 enum di_err remote_text_fetch(struct oneshot *client, struct lookup_cache *cache,
                               const struct wire_index_row *offers, size_t count,
-                              int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                              int64_t deadline_us, struct buf *out);
 
 /* ---- lookup_cache.c, cached_comparisons.c ------------------------------------------------------ */
 
@@ -235,17 +232,15 @@ void lookup_cache_put(struct lookup_cache *cache, const struct sha256 *key,
                       const struct buf *value);
 /* Like rfc_findings_add for doc->notes, which must have no findings, but uses the cache. */
 enum di_err lookup_add_findings(struct lookup *c, struct lookup_rfc *doc, unsigned kinds,
-                                rfc_read_fn *read, void *arg) DI_MUST_CHECK;
+                                rfc_read_fn *read, void *arg);
 /* Like rfc_diff_make for doc->diff, but uses the cache. */
 enum di_err lookup_make_diff(struct lookup *c, struct lookup_rfc *doc,
-                             const struct rfc_relatives *replacers, rfc_read_fn *read, void *arg)
-    DI_MUST_CHECK;
+                             const struct rfc_relatives *replacers, rfc_read_fn *read, void *arg);
 
 /* ---- lookup_metadata.c, lookup_authors.c ------------------------------------------------------ */
 
 /* Frees *out and refills it. DI_NOT_FOUND: nothing is known. DI_BUSY: nothing is known yet. */
-enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out)
-    DI_MUST_CHECK;
+enum di_err lookup_find_info(struct lookup *c, uint32_t rfc, bool reads_text, struct rfc_info *out);
 /* Returns the reason why an RFC number has no text, if the libraries or the peers know one. */
 enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
 /*
@@ -253,12 +248,10 @@ enum rfc_absence lookup_find_absence(struct lookup *c, uint32_t rfc);
  * starting; set it if an earlier round has ruled out the silent peers.
  */
 enum di_err lookup_find_notes(struct lookup *c, uint32_t rfc, bool should_wait_longer,
-                              struct rfc_notes *out) DI_MUST_CHECK;
+                              struct rfc_notes *out);
 /* Like lookup_find_notes, but may leave out everything except the year and the replacements. */
-enum di_err lookup_find_standing(struct lookup *c, uint32_t rfc, struct rfc_notes *out)
-    DI_MUST_CHECK;
-enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to)
-    DI_MUST_CHECK;
+enum di_err lookup_find_standing(struct lookup *c, uint32_t rfc, struct rfc_notes *out);
+enum di_err lookup_find_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to);
 /*
  * Determines which of the RFCs are obsolete or updated. Without an rfc-index.txt it reads their
  * first pages, even if skips_library_scan is set.
@@ -273,23 +266,22 @@ void lookup_request_briefs(struct lookup *c, struct remote_peers *o, const struc
  */
 bool lookup_find_title(struct lookup *c, uint32_t rfc, char out[RFC_TITLE_SIZE]);
 /* Like lookup_by_author, but as part of a lookup in progress. */
-enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out)
-    DI_MUST_CHECK;
+enum di_err lookup_find_author(struct lookup *c, const char *name, struct number_set *out);
 
 /* ---- change_sections.c ----------------------------------------------------------------------- */
 
 /*
  * Adds to `to` (the info of RFC `old`) the section of RFC `later` that lists its changes, if any.
  */
-enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later, struct rfc_info *to)
-    DI_MUST_CHECK;
+enum di_err lookup_find_changes(struct lookup *c, uint32_t old, uint32_t later,
+                                struct rfc_info *to);
 /* Fills info->changes. info->sections must be filled already. */
-enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info) DI_MUST_CHECK;
+enum di_err lookup_add_changes(struct lookup *c, struct rfc_info *info);
 
 /* ---- lookup_fulltext.c ----------------------------------------------------------------------- */
 
 /* Opens the full-text index if the configuration allows one. Indexes new texts if they are few. */
-enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
+enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l);
 /* Returns how much a query of the index depends on other peers. */
 enum lookup_need lookup_need_for_peers(const struct lookup_library *l);
 /* Are any of the library's texts covered neither by its index nor by the peers just queried? */
@@ -300,7 +292,7 @@ bool lookup_has_unsearched_texts(struct lookup_library *l, const struct remote_p
  */
 bool lookup_may_build_index(const struct lookup *c, const struct lookup_library *l,
                             bool has_result);
-enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l) DI_MUST_CHECK;
+enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l);
 
 /* ---- local_documents.c ----------------------------------------------------------------------- */
 
@@ -309,7 +301,6 @@ enum di_err lookup_build_index(struct lookup *c, struct lookup_library *l) DI_MU
  * none. The first call reads all files; later ones use a cache in the state directory.
  */
 enum di_err lookup_list_local(struct lookup *c, const struct lookup_library *l,
-                              bool (*visit)(void *arg, const struct rfc_entry *e), void *arg)
-    DI_MUST_CHECK;
+                              bool (*visit)(void *arg, const struct rfc_entry *e), void *arg);
 
 #endif

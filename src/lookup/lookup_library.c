@@ -22,7 +22,7 @@ void lookup_select_for_rfc_index(struct lookup *c, unsigned parts)
         lookup_has_rfc_index(c->current_library))
         return;
     /* Ignore errors: the caller's own lookup_run_query reports them. */
-    (void)!lookup_run_query(c, parts | CARDS_TEXTS, NULL, NULL);
+    (void)lookup_run_query(c, parts | CARDS_TEXTS, NULL, NULL);
     if (lookup_has_rfc_index(&all[LOOKUP_SECOND]))
         c->current_library = &all[LOOKUP_SECOND];
     else if (lookup_fetch_signed_metadata(c, parts))

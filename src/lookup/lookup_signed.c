@@ -88,7 +88,7 @@ void lookup_fetch_signed_list(struct lookup *c, enum lookup_need need)
     if (r.peers == NULL)
         return;
     r.round.fanout = (struct fanout){.count = r.peers->count, .query = request_signed_list};
-    (void)!lookup_run_round(c, &r.round); /* the result's gaps report a missing signed list */
+    (void)lookup_run_round(c, &r.round); /* the result's gaps report a missing signed list */
 }
 
 /* ---- rfc-index.txt and errata.json ----------------------------------------------------------- */
@@ -102,7 +102,7 @@ static bool store_if_signed(const struct signed_request *r, struct slice bytes)
         return false;
     const int dir_fd = open(r->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (dir_fd >= 0) { /* if storing fails, peers supply the metadata, marked as unchecked */
-        (void)!beneath_write_atomic(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
+        (void)beneath_write_atomic(dir_fd, dir_fd, companion_name(r->file), bytes, &id);
         (void)close(dir_fd);
     }
     return true;
@@ -144,7 +144,7 @@ static void fetch_file(struct lookup *c, enum cards_part part, enum companion fi
         return;
     lookup_begin_step(c, "downloading the signed titles and errata (they will be cached)");
     r.round.fanout = (struct fanout){.count = 1, .query = request_file};
-    (void)!lookup_run_round(c, &r.round);
+    (void)lookup_run_round(c, &r.round);
     lookup_close_files(&c->libraries[LOOKUP_SIGNED]);
 }
 

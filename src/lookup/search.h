@@ -22,32 +22,31 @@ struct search_sources {
 };
 
 /* Returns the first failure of the cards or the full-text index. */
-enum di_err search_sources_status(const struct search_sources *s) DI_MUST_CHECK;
+enum di_err search_sources_status(const struct search_sources *s);
 
 /*
  * Runs a search. DI_CORRUPT: a damaged file was deleted; reopen it. DI_CANCELLED, DI_IO, DI_NOMEM.
  */
 enum di_err search_find(const struct search_sources *from, const struct search_request *request,
-                        struct search_results *out) DI_MUST_CHECK;
+                        struct search_results *out);
 /*
  * Computes the scores for another peer; *out must be empty. If that peer does not accept spelling
  * proposals, they are applied locally. Errors as for search_find.
  */
 enum di_err search_scores(const struct search_sources *s, const struct search_query *q,
-                          bool accepts_proposals, struct scores *out) DI_MUST_CHECK;
+                          bool accepts_proposals, struct scores *out);
 /* Builds hits for up to SEARCH_LIMIT_MAX of these local RFCs, regardless of their rank. */
 enum di_err search_describe_hits(const struct search_sources *s, const struct search_query *q,
-                                 const struct number_set *rfcs, struct search_results *out)
-    DI_MUST_CHECK;
+                                 const struct number_set *rfcs, struct search_results *out);
 
 /*
  * Gathers one RFC's metadata. DI_NOT_FOUND: nothing is known. Other errors as for search_find.
  * Always call rfc_info_fini.
  */
 enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
-                                   struct rfc_info *out) DI_MUST_CHECK;
+                                   struct rfc_info *out);
 /* Fills an empty info from a draft's own text. */
-enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out) DI_MUST_CHECK;
+enum di_err search_gather_draft_info(uint32_t number, struct rfc_info *out);
 /* Appends an erratum to the info. Returns false if out of memory. */
 bool search_add_info_erratum(struct rfc_info *info, const struct rfc_erratum *e);
 

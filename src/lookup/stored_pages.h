@@ -46,6 +46,6 @@ const struct stored_page *stored_pages_find(const struct stored_pages *s, struct
  */
 enum di_err stored_pages_fill(struct stored_pages *s, const struct page_plan *plan,
                               struct slice path, struct oneshot *client, const struct addr *peer,
-                              int64_t deadline_us) DI_MUST_CHECK;
+                              int64_t deadline_us);
 
 #endif

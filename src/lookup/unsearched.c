@@ -92,7 +92,7 @@ static void count_unsearched(struct lookup *c)
     struct unsearched_round r = {.base.fanout = {.count = c->remote->count, .query = read_index},
                                  .lookup = c};
     lock_init(&r.lock);
-    (void)!lookup_run_round(c, &r.base);
+    (void)lookup_run_round(c, &r.base);
     c->remote->unsearched_peer_count = r.late_count;
     for (size_t i = 0; i < LOOKUP_LIBRARIES; i++)
         cards_list_texts(c->libraries[i].sources.cards, &local_rfcs);

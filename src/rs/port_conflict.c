@@ -26,7 +26,7 @@ static bool is_addr_taken(const struct service_request *q, const struct addr *at
     struct peer_record other;
     struct sha256 own = {0};
 
-    (void)!registry_cookie_digest(q->parsed, &own);
+    (void)registry_cookie_digest(q->parsed, &own);
     lock_acquire(&g->lock);
     const bool is_other =
         peer_index_find_addr(g->index, at, q->now_us, clock_wall_s(), &other) == DI_OK &&

@@ -27,6 +27,6 @@ struct article_extras {
  * Adds figure links to t. Errors: DI_NOMEM, DI_CANCELLED.
  */
 enum di_err article_write(struct buf *out, struct rfc_text *t, const struct rfc_notes *notes,
-                          const struct article_extras *extras) DI_MUST_CHECK;
+                          const struct article_extras *extras);
 
 #endif

@@ -442,7 +442,7 @@ static void match_card_titles(struct rfc_listing *s, struct lookup *lookup, stru
     struct number_set rfcs = {0};
     for (size_t i = 0; i < s->count; i++)
         (void)number_set_add(&rfcs, s->entries[i].rfc);
-    (void)!lookup_cards(lookup, &rfcs, match_card_title, &(struct title_filter){words, s->entries});
+    (void)lookup_cards(lookup, &rfcs, match_card_title, &(struct title_filter){words, s->entries});
     number_set_fini(&rfcs);
 }
 

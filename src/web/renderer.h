@@ -41,6 +41,6 @@ struct rendered_page {
  * timeout.
  */
 enum di_err renderer_render_page(struct renderer *w, const struct page_request *v,
-                                 int64_t deadline_us, struct rendered_page *out) DI_MUST_CHECK;
+                                 int64_t deadline_us, struct rendered_page *out);
 
 #endif

@@ -43,7 +43,7 @@ void tooltips_init(struct tooltips *c, const struct render_context *source,
         add_rfc(c, t->links[i].rfc);
     if (c->rfcs.count == 0 || (c->texts = (char **)calloc(c->rfcs.count, sizeof(char *))) == NULL)
         return;
-    (void)!lookup_cards(source->lookup, &c->rfcs, set_tooltip, c);
+    (void)lookup_cards(source->lookup, &c->rfcs, set_tooltip, c);
     /* For RFCs without a card, look for the title in the catalog, then in this RFC's references. */
     for (size_t i = 0; i < c->rfcs.count; i++) {
         char title[RFC_TITLE_SIZE] = "";

@@ -67,7 +67,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             check_diff(&d);
         rfc_diff_fini(&d);
     }
-    (void)!rfc_findings_add(&notes, t, RFC_FINDINGS_ALL, read_later, &later);
+    (void)rfc_findings_add(&notes, t, RFC_FINDINGS_ALL, read_later, &later);
     rfc_notes_fini(&notes);
     rfc_text_free(t);
     return 0;

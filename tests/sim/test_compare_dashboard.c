@@ -156,7 +156,7 @@ static void run_typed(void *text)
     static struct events events = {.on_line = ignore_line};
     struct batch_session s = {.peer = task_proc()->peer, .events = &events, .at_prompt = true};
 
-    (void)!script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
+    (void)script_run_text(&s, SCRIPT_OPTION, 1, slice_of(text));
 }
 
 static void start_typed(void *text)

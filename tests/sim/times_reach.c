@@ -92,7 +92,7 @@ int64_t server_is_full(UNUSED)
 
 static void ask_holder(void *peer)
 {
-    (void)!peer_rfcquery(peer, NULL, 10 * SECOND);
+    (void)peer_rfcquery(peer, NULL, 10 * SECOND);
 }
 
 int64_t consent_is_noticed(int is_being_asked)

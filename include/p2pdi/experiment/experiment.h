@@ -66,7 +66,7 @@ struct experiment_runner;
  * Sets *tmpdir_failed if the temporary directory could not be created.
  */
 enum di_err experiment_open(const struct experiment_config *cfg, struct experiment_runner **out,
-                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]);
 /*
  * Removes all temporary files, and sends `error` to the guests ("" on success). `runner` may be
  * NULL.
@@ -82,8 +82,7 @@ void experiment_set_observer(struct experiment_runner *runner, int interrupt_fd,
  * experiment. After a failure, only experiment_close may be called.
  */
 enum di_err experiment_apply_fair_settings(struct experiment_runner *runner,
-                                           const struct experiment *e, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+                                           const struct experiment *e, char why[DI_LONG_WHY_SIZE]);
 
 /*
  * Runs the tasks with the connected guests, and fills *out. Call experiment_fini even after a
@@ -96,7 +95,7 @@ enum di_err experiment_apply_fair_settings(struct experiment_runner *runner,
  *    DI_REMOTE     a guest has left or is unreachable
  */
 enum di_err experiment_execute(struct experiment_runner *runner, struct experiment *out,
-                               char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                               char why[DI_LONG_WHY_SIZE]);
 
 /*
  * Starts an RS and all peers but one, each with its share of the documents behind a slow link. Then
@@ -104,8 +103,8 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
  * process running. Errors as for experiment_execute. Afterwards, only experiment_close may be
  * called.
  */
-enum di_err experiment_run_interactive(struct experiment_runner *runner, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err experiment_run_interactive(struct experiment_runner *runner,
+                                       char why[DI_LONG_WHY_SIZE]);
 
 /* Returns the "HOST:PORT/CODE" that guests use to join. Requires cfg.machines > 1. */
 const char *experiment_invitation(const struct experiment_runner *runner);
@@ -140,7 +139,7 @@ bool experiment_split_invitation(const char *invitation, struct slice *host, uin
  * experiment_open.
  */
 enum di_err experiment_join(const struct experiment_join_config *cfg, bool *was_dropped,
-                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                            bool *tmpdir_failed, char why[DI_LONG_WHY_SIZE]);
 
 /* ---- generated documents --------------------------------------------------------------------- */
 

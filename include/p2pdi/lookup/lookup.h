@@ -94,12 +94,12 @@ struct lookup_config {
 };
 
 /* Copies the configuration, and opens nothing. */
-enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out) DI_MUST_CHECK;
+enum di_err lookup_new(const struct lookup_config *cfg, struct lookup **out);
 void lookup_free(struct lookup *c);
 
 /* Finds the best-matching RFCs. Free out->hits, even on failure. */
 enum di_err lookup_search(struct lookup *c, const struct search_request *request,
-                          struct search_results *out, struct lookup_gaps *gaps) DI_MUST_CHECK;
+                          struct search_results *out, struct lookup_gaps *gaps);
 
 /* ---- one RFC --------------------------------------------------------------------------------- */
 
@@ -177,7 +177,7 @@ struct lookup_rfc {
  * does to print before it waits. A missing text or info is not an error. Always call lookup_close
  * afterwards.
  */
-enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc) DI_MUST_CHECK;
+enum di_err lookup_open(struct lookup *c, unsigned parts, struct lookup_rfc *doc);
 void lookup_close(struct lookup_rfc *doc);
 /* Writes an RFC's title. Returns false and leaves out empty if none is known. */
 bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_TITLE_SIZE]);
@@ -190,17 +190,17 @@ bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_
  */
 typedef bool lookup_card_fn(void *arg, const struct card_brief *card);
 enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
-                         void *arg) DI_MUST_CHECK;
+                         void *arg);
 /* Adds the RFCs' years, statuses and successors to `to`. A range is looked up only locally. */
 enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
-                          struct lookup_gaps *gaps) DI_MUST_CHECK;
+                          struct lookup_gaps *gaps);
 
 /*
  * Adds the author's RFCs to `out` (see rfc/cite/pattern.h for matching). Preserves what `gaps`
  * contains from an earlier query, such as lookup_briefs.
  */
 enum di_err lookup_by_author(struct lookup *c, const char *name, struct number_set *out,
-                             struct lookup_gaps *gaps) DI_MUST_CHECK;
+                             struct lookup_gaps *gaps);
 
 /* The caller sets the fields from `pattern` to `arg`, and leaves the rest zero. */
 struct lookup_holders {
@@ -228,7 +228,7 @@ struct lookup_holders {
  * Visits each matching document that a peer offers, and each matching local one that no peer offers.
  * Peers with equal rows share one entry.
  */
-enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h) DI_MUST_CHECK;
+enum di_err lookup_holders(struct lookup *c, struct lookup_holders *h);
 
 struct lookup_inventory {
     struct number_set texts;
@@ -239,8 +239,7 @@ struct lookup_inventory {
  * Reports what the first library holds. If should_update, first brings the cards and the full-text
  * index up to date, so that no later query has to wait. Always free out->texts.
  */
-enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup_inventory *out)
-    DI_MUST_CHECK;
+enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup_inventory *out);
 
 /* ---- for other peers: only from the first library (PROTOCOL.md, "Searching") ----------------- */
 
@@ -248,16 +247,16 @@ enum di_err lookup_inventory(struct lookup *c, bool should_update, struct lookup
  * Lists what the library holds in *out, which must be empty. Free it even on failure, like the
  * results of lookup_scores and lookup_describe_hits.
  */
-enum di_err lookup_holdings(struct lookup *c, struct holdings *out) DI_MUST_CHECK;
+enum di_err lookup_holdings(struct lookup *c, struct holdings *out);
 /*
  * Scores a peer's query. If accepts_proposals, that peer chooses among the proposed spellings;
  * otherwise they are applied locally.
  */
 enum di_err lookup_scores(struct lookup *c, const struct search_query *q, bool accepts_proposals,
-                          struct scores *out) DI_MUST_CHECK;
+                          struct scores *out);
 /* Builds hits for these RFCs, regardless of their rank. */
 enum di_err lookup_describe_hits(struct lookup *c, const struct search_query *q,
                                  const struct number_set *rfcs, struct search_results *out,
-                                 struct lookup_gaps *gaps) DI_MUST_CHECK;
+                                 struct lookup_gaps *gaps);
 
 #endif

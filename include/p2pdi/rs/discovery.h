@@ -11,7 +11,7 @@ struct discovery;
  * Starts the responder thread. `listen` is the server's address; queries are received over the IP
  * versions that it covers.
  */
-enum di_err discovery_start(const struct addr *listen, struct discovery **out) DI_MUST_CHECK;
+enum di_err discovery_start(const struct addr *listen, struct discovery **out);
 /* Stops the responder and frees `f`, which may be NULL. */
 void discovery_stop(struct discovery *f);
 

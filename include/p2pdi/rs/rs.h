@@ -51,8 +51,7 @@ struct rs_config {
  * Opens the store, restores the records and starts listening. On failure, writes a message to
  * `why`.
  */
-enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err rs_start(const struct rs_config *cfg, struct rs **out, char why[DI_WHY_SIZE]);
 /* Finishes the requests in progress, commits the records, and frees the server. */
 void rs_stop(struct rs *rs);
 const struct addr *rs_addr(const struct rs *rs);

@@ -27,7 +27,7 @@ bool coding_cache_push(struct coding_cache *k, void *item, size_t size);
  * needs.
  */
 enum di_err decoder_decode_frame(struct decoder *d, const void *frame, size_t len, void *out,
-                                 size_t text_len) DI_MUST_CHECK;
+                                 size_t text_len);
 /* Has the end of the frame been decoded? */
 bool decoder_has_ended(const struct decoder *d);
 

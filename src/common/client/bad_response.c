@@ -91,12 +91,13 @@ enum di_err warn_bad_response(const struct addr *from, const char *fmt, ...)
 
 void warn_short_body(const struct addr *from, uint64_t received_bytes, uint64_t content_length)
 {
-    warn_bad_response(from, "Content-Length is %ju, but only %ju bytes of the body were received",
-                      (uintmax_t)content_length, (uintmax_t)received_bytes);
+    (void)warn_bad_response(from,
+                            "Content-Length is %ju, but only %ju bytes of the body were received",
+                            (uintmax_t)content_length, (uintmax_t)received_bytes);
 }
 
 void warn_bad_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
-    warn_bad_response(from, "RFC %u: the SHA-256 field %s", rfc,
-                      has_field ? "does not match the body" : "is missing");
+    (void)warn_bad_response(from, "RFC %u: the SHA-256 field %s", rfc,
+                            has_field ? "does not match the body" : "is missing");
 }

@@ -28,7 +28,7 @@ struct hash_set {
 /* Frees the slots, not the items. */
 void hash_set_fini(struct hash_set *t);
 /* Reserves space for `more` additional items. May fail with DI_NOMEM. */
-enum di_err hash_set_reserve(struct hash_set *t, size_t more) DI_MUST_CHECK;
+enum di_err hash_set_reserve(struct hash_set *t, size_t more);
 /* Adds an item whose key is not yet in the set. Space must have been reserved. */
 void hash_set_add(struct hash_set *t, void *item);
 /* Allocates and adds a zeroed item with a new key. The caller frees it. NULL if out of memory. */

@@ -31,8 +31,7 @@ struct pack_set {
 };
 
 /* Appends a row to a pack that has no holder yet. Sort the rows before attaching a holder. */
-enum di_err pack_append(struct pack_set *all, struct pack *p, const struct rfc_entry *row)
-    DI_MUST_CHECK;
+enum di_err pack_append(struct pack_set *all, struct pack *p, const struct rfc_entry *row);
 /* Frees a pack that has no holder. */
 void pack_free(struct pack_set *all, struct pack *p);
 /* Returns the pack with this digest, or NULL. */
@@ -49,6 +48,6 @@ bool pack_holder_has_row(const struct rfc_holder *h, size_t position);
 /* Returns the holder's edition of the RFC from its pack, or NULL. h may be NULL. */
 const struct rfc_edition *pack_find_edition(const struct rfc_holder *h, uint32_t rfc);
 /* Removes an RFC for this holder only. The RFC must be in its pack. May fail with DI_NOMEM. */
-enum di_err pack_remove_row(struct pack_set *all, struct rfc_holder *h, uint32_t rfc) DI_MUST_CHECK;
+enum di_err pack_remove_row(struct pack_set *all, struct rfc_holder *h, uint32_t rfc);
 
 #endif

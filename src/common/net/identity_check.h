@@ -32,8 +32,7 @@ struct identity_check {
 };
 
 /* Writes the PROBEs to c->output. Call identity_check_fini even after a failure. */
-enum di_err identity_check_init(struct identity_check *c, const struct identity_tags *tags)
-    DI_MUST_CHECK;
+enum di_err identity_check_init(struct identity_check *c, const struct identity_tags *tags);
 /* Frees the buffers, and leaves *c as if there were no check. */
 void identity_check_fini(struct identity_check *c);
 /* Consumes the complete responses to PROBE in c->input, and updates c->state. */

@@ -35,12 +35,10 @@ struct route_conn {
  * no free tunnel.
  */
 enum di_err route_connect(const struct route_target *to, int64_t deadline_us,
-                          const struct net_waker *cancel, struct rtt *rtt, struct route_conn *out)
-    DI_MUST_CHECK;
+                          const struct net_waker *cancel, struct rtt *rtt, struct route_conn *out);
 /* Connects like route_connect, but never through a tunnel. */
 enum di_err route_connect_directly(const struct route_target *to, int64_t deadline_us,
-                                   const struct net_waker *cancel, struct route_conn *out)
-    DI_MUST_CHECK;
+                                   const struct net_waker *cancel, struct route_conn *out);
 /* Has a direct connection to the peer opened since since_us? Does not block. */
 bool route_is_direct_since(const struct addr *addr, int64_t since_us);
 /*

@@ -24,13 +24,13 @@ struct net_stream {
 };
 
 /* Handles an incomplete I/O call: waits if it would block, and otherwise returns its error. */
-enum di_err stream_wait_or_fail(const struct net_stream *s, enum net_io result, int64_t deadline_us)
-    DI_MUST_CHECK;
+enum di_err stream_wait_or_fail(const struct net_stream *s, enum net_io result,
+                                int64_t deadline_us);
 /* Sends all len bytes on the stream's current connection. */
 enum di_err stream_transmit(struct net_stream *s, const void *bytes, size_t len,
-                            int64_t deadline_us) DI_MUST_CHECK;
+                            int64_t deadline_us);
 /* Receives 1 to cap bytes from the stream's current connection, within its rate limit. */
 enum di_err stream_receive(struct net_stream *s, void *bytes, size_t cap, size_t *got,
-                           int64_t deadline_us) DI_MUST_CHECK;
+                           int64_t deadline_us);
 
 #endif

@@ -39,7 +39,7 @@ enum server_accept_result {
 
 /* Binds, listens, and stores the actual address in *bound. On failure, writes a message to why. */
 enum di_err server_acceptor_open(struct server_acceptor *a, const struct addr *listen,
-                                 struct addr *bound, char why[SERVER_WHY_SIZE]) DI_MUST_CHECK;
+                                 struct addr *bound, char why[SERVER_WHY_SIZE]);
 void server_acceptor_close(struct server_acceptor *a);
 
 /* Limits the unsent bytes that the kernel keeps for fd. Accepted sockets inherit that limit. */

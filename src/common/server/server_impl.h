@@ -291,8 +291,7 @@ struct worker_pool {
 };
 
 /* Starts the worker threads. name is the prefix of the threads' names. */
-enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const char *name)
-    DI_MUST_CHECK;
+enum di_err worker_pool_start(struct worker_pool *p, unsigned workers, const char *name);
 /* Lets each worker finish its current job, and joins the workers. */
 void worker_pool_stop(struct worker_pool *p);
 void worker_pool_free(struct worker_pool *p);

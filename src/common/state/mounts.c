@@ -166,8 +166,8 @@ bool state_mount_is_absent(const char *root, const char *library, struct absent_
     format_directory_id(current, id);
     if (strcmp(current, "/") != 0 && strcmp(current, state_mount) != 0 &&
         can_replace_mount_record(out->mount_point, recorded_id, current, id)) {
-        (void)!state_file_save(dir, name, current);
-        (void)!state_file_save(dir, id_name, id);
+        (void)state_file_save(dir, name, current);
+        (void)state_file_save(dir, id_name, id);
     }
     return false;
 }

@@ -68,7 +68,7 @@ void recent_peers_save(const struct recent_peers_cache *cache, struct slice rows
         return; /* another command may hold the lock to save a list */
     (void)snprintf(temp_path, sizeof temp_path, "%s/new", dir.path);
     if (asprintf(&text, FIRST_LINE "%.*s", (int)rows.n, rows.p) >= 0) {
-        (void)!sync_replace_file(path, temp_path, slice_of(text), false);
+        (void)sync_replace_file(path, temp_path, slice_of(text), false);
         free(text);
     }
     remove_expired_lists(dir.path);

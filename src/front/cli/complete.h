@@ -8,6 +8,6 @@
  * Prints the RFC numbers or sections that start with the last argument, each followed by a tab and
  * its title. Does not query any peer or build the search index.
  */
-enum cli_exit complete_location(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
+enum cli_exit complete_location(struct cmd_context *w, struct events *e);
 
 #endif

@@ -18,7 +18,7 @@ void no_response_print_event(struct events *e, const char *role, const char *nam
     json_write_text(&out, "role", role);
     json_write_text(&out, "address", name);
     event_json_end(&out);
-    (void)!events_print_table(e, &out, true);
+    (void)events_print_table(e, &out, true);
     buf_fini(&out);
 }
 

@@ -10,7 +10,7 @@
 
 struct reader_fetch;
 
-enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out) DI_MUST_CHECK;
+enum di_err reader_fetch_new(struct peer *peer, struct reader_fetch **out);
 /* Joins the threads. Call peer_cancel first. */
 void reader_fetch_stop(struct reader_fetch *f);
 /* Frees `f`, which may be NULL. The peer must have stopped, since it reports events to `f`. */

@@ -16,7 +16,7 @@ struct screen_commands;
 
 /* Starts the threads. One of them calls on_quit(arg) after a `quit` command. */
 enum di_err screen_commands_start(struct events *e, struct peer *peer, void (*on_quit)(void *arg),
-                                  void *arg, struct screen_commands **out) DI_MUST_CHECK;
+                                  void *arg, struct screen_commands **out);
 /*
  * Copies a line and passes it to a thread. A `get` has reached the scheduler when this returns. If
  * `is_typed` is set, the result also appears as a message at the bottom of the dashboard.

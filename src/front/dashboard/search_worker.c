@@ -318,7 +318,7 @@ static void on_look_up_notes(void *arg, unsigned parts, struct lookup_rfc *doc)
     if (doc->shown_text == NULL) /* leave peer queries to the cancellable download */
         cfg.walk_peers = NULL;
     if (lookup_new(&cfg, &c) == DI_OK)
-        (void)!lookup_open(c, parts, doc); /* on failure, the RFC is shown without notes */
+        (void)lookup_open(c, parts, doc); /* on failure, the RFC is shown without notes */
     lookup_free(c);
 }
 

@@ -162,7 +162,7 @@ void drafts_compare_with_rfcs(struct cmd_context *w, struct events *e)
 {
     for (int i = 0; i < w->options->arg_count && signals_exit_code() == 0; i++)
         if (drafts_path_length(w->options->args[i]) > 0 && !drafts_is_file(w->options->args[i]))
-            (void)!lookup_session_run(w, e, compare_file, w->options->args[i]);
+            (void)lookup_session_run(w, e, compare_file, w->options->args[i]);
 }
 
 enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)

@@ -408,9 +408,9 @@ static bool report_unusable_file(const struct lookup_session *q, uint32_t rfc)
     if (access(path, F_OK) != 0 ||
         !unusable_files_find(q->context->library, strrchr(path, '/') + 1, why))
         return false;
-    (void)!events_fail(q->events, CLI_EXIT_NOBODY,
-                       HINT_VERBATIM "run `p2pdi library` with the same --share option", why,
-                       "cannot read RFC %u: its file in the library is unusable", rfc);
+    (void)events_fail(q->events, CLI_EXIT_NOBODY,
+                      HINT_VERBATIM "run `p2pdi library` with the same --share option", why,
+                      "cannot read RFC %u: its file in the library is unusable", rfc);
     return true;
 }
 
@@ -434,7 +434,7 @@ bool lookup_session_report_absent(struct lookup_session *q, struct slice numbers
 
         if (range.first == range.last && lookup_open(q->lookup, LOOKUP_ABSENCE, &doc) == DI_OK &&
             doc.info.absence != RFC_NOT_ABSENT) {
-            (void)!lookup_session_fail_absent(q, doc.rfc, doc.info.absence);
+            (void)lookup_session_fail_absent(q, doc.rfc, doc.info.absence);
             absent++;
         }
         lookup_close(&doc);

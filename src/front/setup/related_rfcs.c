@@ -130,7 +130,7 @@ static enum di_err report_absent(struct lookup_session *session, void *arg)
 void related_report_absent(struct cmd_context *w, struct peer *peer, struct events *e,
                            struct slice numbers)
 {
-    (void)!lookup_session_run(w, e, report_absent, &(struct absent_rfcs_query){numbers, peer});
+    (void)lookup_session_run(w, e, report_absent, &(struct absent_rfcs_query){numbers, peer});
 }
 
 /* ---- references ------------------------------------------------------------------------------ */
@@ -279,7 +279,7 @@ static void find_successors(void *arg)
     struct lookup *c = NULL;
     struct lookup_gaps gaps;
     if (lookup_new(&cfg, &c) == DI_OK) /* on timeout, a partial result is acceptable */
-        (void)!lookup_briefs(c, &(struct briefs_query){.rfcs = &s->rfcs}, &s->briefs, &gaps);
+        (void)lookup_briefs(c, &(struct briefs_query){.rfcs = &s->rfcs}, &s->briefs, &gaps);
     lookup_free(c);
     lock_acquire(&s->lock);
     s->is_done = true;
@@ -310,7 +310,7 @@ static void print_successors(struct events *e, uint32_t rfc, const struct number
             json_write_bool(&out, "unchecked", true);
         event_json_end(&out);
         /* Ignore output errors: this is only a hint, and must not fail the download. */
-        (void)!events_print_table(e, &out, true);
+        (void)events_print_table(e, &out, true);
     } else {
         for (size_t i = 0; i < current->count; i++)
             buf_printf(&out, " %u", current->numbers[i]);

@@ -329,5 +329,5 @@ void xdg_fallback_record_locations(enum command c)
     if (strcmp(text, "\n\n") == 0)
         state_file_delete(dir, RECORD_FILE);
     else if (!state_file_load(dir, RECORD_FILE, old, sizeof(old)) || strcmp(old, text) != 0)
-        (void)!state_file_save(dir, RECORD_FILE, text);
+        (void)state_file_save(dir, RECORD_FILE, text);
 }

@@ -59,7 +59,7 @@ struct cpu_budget_turn cpu_budget_begin(struct cpu_budget *e, const struct sha25
  * nor spare time.
  */
 enum di_err cpu_budget_encode(const struct cpu_budget_turn *t, int level, struct slice text,
-                              struct buf *out) DI_MUST_CHECK;
+                              struct buf *out);
 void cpu_budget_end(const struct cpu_budget_turn *t);
 
 #endif

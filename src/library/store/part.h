@@ -44,7 +44,7 @@ struct library_part {
  * Extends the part up to the offset `end`, with the bytes at the same offsets in fd. If fd is
  * p->fd, an earlier download has written the bytes, and they are only hashed.
  */
-enum di_err part_extend(struct library_part *p, int fd, uint64_t end) DI_MUST_CHECK;
+enum di_err part_extend(struct library_part *p, int fd, uint64_t end);
 /* Closes and frees the part, leaving its file untouched. */
 void part_close(struct library_part *p);
 

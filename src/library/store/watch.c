@@ -207,7 +207,7 @@ static void reopen_if_replaced(struct library *lib)
     if (lib->is_disk_absent && !was_absent)
         library_log_disk_is_away(lib->path, &disk);
     else if (was_absent && !lib->is_disk_absent && lib->is_writable)
-        (void)!state_make_directory(lib->path, 0777);
+        (void)state_make_directory(lib->path, 0777);
     if (is_same && !lib->is_dir_missing && !lib->is_disk_absent)
         return;
     const int fd = lib->is_disk_absent ? -1 : open(lib->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

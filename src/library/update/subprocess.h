@@ -29,8 +29,8 @@ struct subprocess {
 };
 
 /* Starts a program. If that fails, describes why in u->result and returns DI_NOT_FOUND. */
-enum di_err subprocess_start(const struct update *u, struct subprocess *t, const char *const argv[])
-    DI_MUST_CHECK;
+enum di_err subprocess_start(const struct update *u, struct subprocess *t,
+                             const char *const argv[]);
 /*
  * Waits until a program produces output or exits. Returns false if none is running, or if the
  * update is cancelled.

@@ -154,11 +154,11 @@ void items_free(struct update *u);
  */
 bool items_are_all_individual(const struct update *u);
 /* Records the files in the library. */
-enum di_err items_read_library(struct update *u) DI_MUST_CHECK;
+enum di_err items_read_library(struct update *u);
 /* Records the RFC files in source_fd, and fills text_dirs. */
-enum di_err items_read_source_texts(struct update *u) DI_MUST_CHECK;
+enum di_err items_read_source_texts(struct update *u);
 /* Records the best edition of each companion at the top of source_fd or in one of text_dirs. */
-enum di_err items_read_source_companions(struct update *u) DI_MUST_CHECK;
+enum di_err items_read_source_companions(struct update *u);
 /* Records the location of the source's file. Copies `path`. */
 void item_set_source_path(struct update *u, struct update_item *item, const char *path);
 /* Records why the source's file was refused. Copies `why`. */
@@ -174,16 +174,16 @@ void item_report_change(const struct update *u, const struct update_item *item,
 /* ---- the steps ------------------------------------------------------------------------------- */
 
 /* Downloads new and changed files into "incoming", and imports the source's signed list. */
-enum di_err update_fetch_rsync(struct update *u) DI_MUST_CHECK;
+enum di_err update_fetch_rsync(struct update *u);
 /*
  * Fetches the companions that the source has not yet provided. If `with_texts` is set, also fetches
  * the missing RFCs.
  */
-enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts) DI_MUST_CHECK;
+enum di_err update_fetch_web(struct update *u, const char *site, bool with_texts);
 /* Validates the files that have arrived since the last call, and moves them into the library. */
-enum di_err update_import_arrived_files(struct update *u) DI_MUST_CHECK;
+enum di_err update_import_arrived_files(struct update *u);
 /* Decompresses a gzip file in "incoming" in place. Returns DI_PROTOCOL if it is incomplete. */
-enum di_err update_gunzip_incoming(const struct update *u, const char *name) DI_MUST_CHECK;
+enum di_err update_gunzip_incoming(const struct update *u, const char *name);
 /* Records, for later updates, that the source has no better copy of the file with this hash. */
 void update_mark_compared(const struct update *u, const struct sha256 *text);
 bool update_was_compared(const struct update *u, const struct sha256 *text);
@@ -192,11 +192,11 @@ bool update_was_compared(const struct update *u, const struct sha256 *text);
  * Adopts or copies the source's signed list, if its signer and serial allow that. Returns
  * DI_NOT_FOUND if --trust is set and no trusted list is known.
  */
-enum di_err update_import_signed_list(struct update *u) DI_MUST_CHECK;
+enum di_err update_import_signed_list(struct update *u);
 /*
  * Reports the files that were installed, refused or are missing. `earlier_err` is the result of
  * fetching; if it is an error, it is returned.
  */
-enum di_err update_check_completeness(struct update *u, enum di_err earlier_err) DI_MUST_CHECK;
+enum di_err update_check_completeness(struct update *u, enum di_err earlier_err);
 
 #endif

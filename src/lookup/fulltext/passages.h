@@ -51,7 +51,7 @@ uint32_t passage_section_key(const char *number);
 void passages_begin(struct buf *out, size_t text_bytes);
 void passages_append(struct buf *out, const struct passage *p);
 /* Unpacks what passages_begin and passages_append wrote, and replaces *out. DI_CORRUPT, DI_NOMEM. */
-enum di_err passages_read(struct slice packed, struct passages *out) DI_MUST_CHECK;
+enum di_err passages_read(struct slice packed, struct passages *out);
 void passages_fini(struct passages *list);
 
 #endif

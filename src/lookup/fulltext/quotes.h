@@ -27,8 +27,7 @@ void quotes_init(struct quote_finder *f, const struct search_query *q, const dou
                  const char *title);
 void quotes_fini(struct quote_finder *f);
 /* Scores the sentences of a passage. DI_NOMEM. */
-enum di_err quotes_add_passage(struct quote_finder *f, const struct quote_source *source)
-    DI_MUST_CHECK;
+enum di_err quotes_add_passage(struct quote_finder *f, const struct quote_source *source);
 /* Sorts sections by the odds that one of their sentences answers. Ties keep their order. */
 void quotes_sort_sections(const struct quote_finder *f, uint32_t *sections, size_t count);
 /*

@@ -36,8 +36,7 @@ void sentences_fini(struct sentences *list);
  * `implied`, unless the query asks for an amount. DI_NOMEM.
  */
 enum di_err sentences_add(struct sentences *list, const struct search_query *q,
-                          struct slice passage, struct slice heading, unsigned implied)
-    DI_MUST_CHECK;
+                          struct slice passage, struct slice heading, unsigned implied);
 
 static inline struct slice sentence_text(const struct sentences *list, const struct sentence *s)
 {

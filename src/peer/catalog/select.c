@@ -225,7 +225,7 @@ enum di_err select_wanted(struct catalog *c, const struct get_request *request, 
     for (size_t i = 0; i < request->range_count && out->err == DI_OK; i++) {
         const struct rfc_range *r = &request->ranges[i];
         if (known_only || r->first != r->last)
-            select_offered_missing(c, r->first, r->last, from, out);
+            out->err = select_offered_missing(c, r->first, r->last, from, out);
         else if (!catalog_is_held(c, r->first) && trust_allows(r->first, NULL))
             numbers_add(out, r->first);
     }

@@ -31,7 +31,7 @@ bool edition_choice_is_same_library(const struct peer_env *env, const struct hol
  */
 enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
                                 const struct copies_deps *parts, uint32_t rfc,
-                                struct rot_check *rot) DI_MUST_CHECK;
+                                struct rot_check *rot);
 void edition_choice_fini(struct edition_choice *t);
 /*
  * Reads and fetches texts until the best edition is known, and sets t->winner_index. An edition
@@ -46,6 +46,6 @@ void edition_choice_run(struct edition_choice *t, struct peer_env *env,
  * same edition.
  */
 enum di_err edition_choice_replace(const struct edition_choice *t, struct peer_env *env,
-                                   const struct copies_deps *parts) DI_MUST_CHECK;
+                                   const struct copies_deps *parts);
 
 #endif

@@ -19,13 +19,13 @@ struct fetched_text {
 
 /* Reads our copy, the edition `c`. Returns DI_IN_USE if it has changed, or on a disk error. */
 enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, const struct edition_candidate *c,
-                           struct buf *out) DI_MUST_CHECK;
+                           struct buf *out);
 /*
  * Tries the known holders of the edition `c` in turn, until one sends a text with the right
  * SHA-256. Skips holders that have left. If all fail, returns the last holder's error. Returns
  * DI_LIMIT if the text is larger than VERDICT_TEXT_MAX.
  */
 enum di_err texts_fetch(struct peer_env *env, const struct copies_deps *parts, uint32_t rfc,
-                        const struct edition_candidate *c, struct fetched_text *out) DI_MUST_CHECK;
+                        const struct edition_candidate *c, struct fetched_text *out);
 
 #endif

@@ -330,8 +330,8 @@ enum di_err merge_response(struct query_context *q, const struct addr *from, boo
     if (!stop_is_requested(&q->env->stop))
         err = reply_decode(reply, own ? OWN_TABLE_MAX : PEER_BODY_MAX);
     if (err == DI_PROTOCOL)
-        warn_bad_response(from,
-                          "Content-Encoding is set, but the index is not a single zstd frame");
+        (void)warn_bad_response(
+            from, "Content-Encoding is set, but the index is not a single zstd frame");
     if (err == DI_OK && is_coded)
         client_env_trace(&q->env->client_env, true, from, "", 0, buf_bytes(&reply->body),
                          reply->body.len);

@@ -16,14 +16,14 @@
  *    DI_NOT_FOUND   The index has only RFC numbers, for unknown editions. Request full rows.
  */
 enum di_err merge_response(struct query_context *q, const struct addr *from, bool own,
-                           struct reply *reply, size_t *rows) DI_MUST_CHECK;
+                           struct reply *reply, size_t *rows);
 
 /*
  * Records that the peer's index equals a known index with this digest, and sets *rows to its row
  * count. Errors: DI_NOT_FOUND if the catalog has no index with this digest, DI_NOMEM.
  */
 enum di_err merge_digest(struct query_context *q, const struct addr *from,
-                         const struct sha256 *digest, size_t *rows) DI_MUST_CHECK;
+                         const struct sha256 *digest, size_t *rows);
 
 /* Merges a single row that row->holder has just sent about one of its own documents. */
 void merge_document(struct query_context *q, struct wire_index_row *row);

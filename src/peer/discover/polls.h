@@ -17,7 +17,7 @@ struct polls;
 
 /* A polling thread calls on_failure(arg), without any lock, if a poll of polls_maintain_one fails. */
 enum di_err polls_new(struct query_context *queries, void (*on_failure)(void *arg), void *arg,
-                      struct polls **out) DI_MUST_CHECK;
+                      struct polls **out);
 void polls_free(struct polls *p);
 /*
  * Keeps long polls of wait_s seconds open to the partners and to the peers that the user has named,

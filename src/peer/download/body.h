@@ -32,11 +32,11 @@ struct body {
 
 /* Prepares to receive the body of a response whose head has been checked. */
 void body_begin(struct body *b, struct transfer *t, const struct wire_response *head);
-enum di_err body_append(struct body *b, const char *bytes, size_t len) DI_MUST_CHECK;
+enum di_err body_append(struct body *b, const char *bytes, size_t len);
 /* Stores the received part of a truncated body, so that another holder can send the rest. */
-enum di_err body_end_truncated(struct body *b) DI_MUST_CHECK;
+enum di_err body_end_truncated(struct body *b);
 /* Ends a body whose bytes have all arrived. Returns DI_PROTOCOL if its zstd frame is incomplete. */
-enum di_err body_end(struct body *b) DI_MUST_CHECK;
+enum di_err body_end(struct body *b);
 /* Caches the compressed body of a verified document, to serve it to other peers. */
 void body_cache_compressed(struct body *b);
 /* Resets `b` after a response. A small buffer is kept for the next response. */

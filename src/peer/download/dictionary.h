@@ -32,6 +32,6 @@ void dictionary_on_offer(struct session *s, const struct sha256 *name);
  * Downloads the offered dictionary, if this session has claimed that task. No request may be in
  * flight. Returns an error only if the connection has become unusable.
  */
-enum di_err dictionary_fetch(struct session *s) DI_MUST_CHECK;
+enum di_err dictionary_fetch(struct session *s);
 
 #endif

@@ -151,15 +151,14 @@ void pool_free(struct pool *pool);
  * pool_enqueue_end, even after a failure. Until then, none of the pool's documents is abandoned.
  */
 enum di_err pool_enqueue_begin(struct pool *pool, const struct rfc_numbers *rfcs,
-                               const struct sched_options *options) DI_MUST_CHECK;
+                               const struct sched_options *options);
 void pool_enqueue_end(struct pool *pool);
 /*
  * Adds wanted documents to the pool, together with their offers from the catalog. `sorted` has the
  * RFC numbers of `order` in ascending order.
  */
 enum di_err pool_enqueue(struct downloads *d, struct pool *pool, const struct rfc_numbers *order,
-                         const struct rfc_numbers *sorted, const struct sched_options *options)
-    DI_MUST_CHECK;
+                         const struct rfc_numbers *sorted, const struct sched_options *options);
 
 /* Passes offers to every pool, which ignores those of unwanted documents. Reorders the array. */
 void pools_add_offers(struct downloads *d, struct holding *offers, size_t count);

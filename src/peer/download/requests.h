@@ -5,8 +5,8 @@
 #include "session.h"
 
 /* Sends as many requests as the scheduler allows. */
-enum di_err requests_fill_window(struct session *s) DI_MUST_CHECK;
+enum di_err requests_fill_window(struct session *s);
 /* Resends the requests in flight on a new connection, except those no longer wanted. */
-enum di_err requests_resend(struct session *s) DI_MUST_CHECK;
+enum di_err requests_resend(struct session *s);
 
 #endif

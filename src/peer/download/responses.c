@@ -184,10 +184,11 @@ static void fail_incomplete_body(struct session *s, struct transfer *t,
                                  enum di_err err)
 {
     if (err == DI_PROTOCOL && s->body->is_compressed) {
-        warn_bad_response(&s->holder,
-                          "RFC %u: invalid compressed body: expected a single zstd frame that "
-                          "decompresses to the size given in the index",
-                          t->request.rfc);
+        (void)warn_bad_response(
+            &s->holder,
+            "RFC %u: invalid compressed body: expected a single zstd frame that "
+            "decompresses to the size given in the index",
+            t->request.rfc);
         discard_partial_file(s, t); /* the bytes that were decoded before the error may be wrong */
     }
     /*
@@ -380,14 +381,14 @@ enum di_err responses_receive(struct session *s)
     if (head.status != 200 && head.status != 206) {
         const enum sched_why why = status_to_failure_reason(head.status);
         if (why == SCHED_PROTOCOL)
-            warn_bad_response(&s->holder, "GET RFC returned status %d instead of 200 or 404",
-                              head.status);
+            (void)warn_bad_response(&s->holder, "GET RFC returned status %d instead of 200 or 404",
+                                    head.status);
         return receive_error_response(s, t, &head, why);
     }
     if (head.has_sha256 && !sha256_equal(&head.sha256, &t->request.edition_sha256)) {
-        warn_bad_response(&s->holder,
-                          "RFC %u: the SHA-256 field does not match the hash in the index",
-                          t->request.rfc);
+        (void)warn_bad_response(&s->holder,
+                                "RFC %u: the SHA-256 field does not match the hash in the index",
+                                t->request.rfc);
         return receive_error_response(s, t, &head, SCHED_CHANGED);
     }
     if (check_head(s, t, &head) != DI_OK)

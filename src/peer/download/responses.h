@@ -9,6 +9,6 @@
  * used. If the error is DI_CLOSED and s->may_reconnect is set, the caller may repeat the remaining
  * requests over a new connection.
  */
-enum di_err responses_receive(struct session *s) DI_MUST_CHECK;
+enum di_err responses_receive(struct session *s);
 
 #endif

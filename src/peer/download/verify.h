@@ -9,6 +9,6 @@
  * Returns true if the transfer has ended, in success or failure. Returns false if a resumed
  * document did not match: its bytes are deleted, and the caller must request `t` again from byte 0.
  */
-bool verify_document(struct session *s, struct transfer *t) DI_MUST_CHECK;
+[[nodiscard]] bool verify_document(struct session *s, struct transfer *t);
 
 #endif

@@ -30,7 +30,7 @@ struct missed_peers {
  * job_start_us, when the job started. Fills in `holds` only for firewalled peers. May return DI_NOMEM.
  */
 enum di_err missed_peers_collect(struct get_context *g, const struct get_request *request,
-                                 int64_t job_start_us, struct missed_peers *m) DI_MUST_CHECK;
+                                 int64_t job_start_us, struct missed_peers *m);
 void missed_peers_fini(struct missed_peers *m);
 /* Returns NULL if the peer is not in `m`, or has registered again since it was added. */
 struct missed_peer *missed_peers_find(const struct missed_peers *m,

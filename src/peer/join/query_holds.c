@@ -20,7 +20,7 @@ static void query_server_holds(struct registrar *r, size_t server, registrar_hol
     if (rs_call(r->rs, server, &request, &limits, &reply) != DI_OK)
         return;
     /* Ignore a parse error: peers left without a Holds value are assumed to hold anything. */
-    (void)!holds_query_read(&reply, client_remote(reply.client), visit, arg);
+    (void)holds_query_read(&reply, client_remote(reply.client), visit, arg);
     reply_fini(&reply);
 }
 

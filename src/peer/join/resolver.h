@@ -14,7 +14,7 @@ struct rs_endpoint;
  * Creates a resolver with a copy of the server's name. If the server has no name, *out is NULL,
  * which the other functions accept.
  */
-enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out) DI_MUST_CHECK;
+enum di_err resolver_new(const struct rs_endpoint *server, struct resolver **out);
 void resolver_free(struct resolver *l);
 /* Starts resolving the name, unless that is already in progress. Does not wait. */
 void resolver_begin(struct resolver *l);

@@ -66,7 +66,7 @@ struct rfc_diff_item *diff_add_item(struct diff *d, enum rfc_diff_kind kind, str
 
 /* Adds a text to a hash, ignoring white space. */
 uint64_t diff_hash(uint64_t hash, struct slice text);
-enum di_err diff_find_parts(struct diff_text *t) DI_MUST_CHECK;
+enum di_err diff_find_parts(struct diff_text *t);
 /* Returns the part for a section. With s NULL, returns the part before the first section. */
 struct diff_part *diff_part_for_section(const struct diff_text *t, const struct rfc_section *s);
 /* Returns the later RFC with this number, or NULL if it was not loaded. */
@@ -76,7 +76,7 @@ void diff_find_successors(struct diff *d, bool has_all_texts);
 
 /* ---- diff_words.c ---- */
 
-enum di_err diff_find_paragraphs(struct diff_text *t) DI_MUST_CHECK;
+enum di_err diff_find_paragraphs(struct diff_text *t);
 /* Appends the text of a part, each paragraph as one line. */
 void diff_append_part(struct buf *out, const struct diff_part *p, bool has_heading);
 

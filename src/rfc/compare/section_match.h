@@ -13,9 +13,9 @@ void section_match_free(struct section_match *m);
  * Adds an RFC's text. Add the obsolete RFC first, then each current one. Returns DI_LIMIT if their
  * total size is too large.
  */
-enum di_err section_match_add(struct section_match *m, const struct rfc_text *t) DI_MUST_CHECK;
+enum di_err section_match_add(struct section_match *m, const struct rfc_text *t);
 /* Adds the successors to the notes. `has_all_texts` is false if a current RFC is missing. */
-enum di_err section_match_find(struct section_match *m, bool has_all_texts, struct rfc_notes *notes)
-    DI_MUST_CHECK;
+enum di_err section_match_find(struct section_match *m, bool has_all_texts,
+                               struct rfc_notes *notes);
 
 #endif

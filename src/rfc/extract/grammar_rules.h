@@ -32,7 +32,7 @@ struct grammar_rules {
 /*
  * Finds all rules. The caller frees out->items and out->bodies, even on DI_NOMEM or DI_CANCELLED.
  */
-enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out) DI_MUST_CHECK;
+enum di_err grammar_rules_find(const struct rfc_text *t, struct grammar_rules *out);
 /* Returns the name that begins at p, which may be empty. */
 struct slice grammar_scan_name(const char *p);
 /* Appends text for an ABNF comment. Bytes other than printable ASCII become "?". */

@@ -13,6 +13,6 @@
  */
 enum di_err download_page_new(const struct tui_fetch_status *f, const char *title,
                               int64_t elapsed_us, const struct rows *peers, int w,
-                              struct document **out) DI_MUST_CHECK;
+                              struct document **out);
 
 #endif

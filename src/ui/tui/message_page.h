@@ -7,6 +7,6 @@
 
 /* Creates the page for a terminal of w cells, with `summary` at its top. May fail with DI_NOMEM. */
 enum di_err message_page_new(const char *summary, const struct snap_heads *heads, int w,
-                             struct document **out) DI_MUST_CHECK;
+                             struct document **out);
 
 #endif

@@ -34,6 +34,13 @@ has_not make.log main.c
 ! env -i PATH="$work:$PATH" make -C tree CC=old-cc deps >make.log 2>&1 || fail 'make deps accepts GCC 15'
 has make.log "'old-cc' is missing or too old" 'GCC 16'
 
+# A result that is dropped is a warning, even if the function is static.
+for type in di_err cli_exit; do
+    printf '#include "p2pdi/front/console/problem.h"\nstatic enum %s f(void) { return 0; }\nint main(void) { f(); }\n' $type >drop.c
+    cc -std=c23 -I "$checkout/include" -fsyntax-only drop.c 2>cc.log
+    has cc.log nodiscard
+done
+
 # The compiler that the user names is the only one.
 mkdir only
 printf '#!/bin/sh\nexit 127\n' >only/cc

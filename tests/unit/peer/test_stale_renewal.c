@@ -22,7 +22,7 @@ static void unlist_and_query(uint64_t cookie)
     snprintf(request, sizeof(request),
              "LEAVE P2P-DI/1.0\r\nCookie: %ju\r\nConnection: close\r\n\r\n", (uintmax_t)cookie);
     free(raw_exchange(&world.rs_addr, request, &len));
-    (void)!peer_pquery(node.peer, WORLD_WAIT_US);
+    (void)peer_pquery(node.peer, WORLD_WAIT_US);
 }
 
 typeof(rs_call) __real_rs_call, __wrap_rs_call;

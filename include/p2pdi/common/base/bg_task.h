@@ -33,7 +33,7 @@ struct bg_task {
 
 /* Prepares a task, and schedules its first run as bg_task_on_change would. */
 void bg_task_init(struct bg_task *c, bool (*work)(void *arg), void *arg);
-enum di_err bg_task_start(struct bg_task *c, const char *name) DI_MUST_CHECK;
+enum di_err bg_task_start(struct bg_task *c, const char *name);
 /* Sets `should_stop`, and waits for the thread. A later bg_task_start does nothing. */
 void bg_task_stop(struct bg_task *c);
 /*

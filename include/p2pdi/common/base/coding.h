@@ -27,8 +27,7 @@ uint64_t coding_max_encoded_size(uint64_t len);
  * Appends the encoded bytes. Fails with DI_NOMEM, or with DI_LIMIT, appending nothing, if they
  * exceed out's limit.
  */
-enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out)
-    DI_MUST_CHECK;
+enum di_err coding_encode(enum coding c, int level, const void *bytes, size_t len, struct buf *out);
 
 /*
  * An encoder produces zstd frames that use a dictionary: plain text that the decoder also has. One
@@ -48,16 +47,16 @@ void encoder_free(struct encoder *e);
  * stop may be NULL.
  */
 enum di_err encoder_encode(struct encoder *e, struct slice text, const _Atomic(bool) *stop,
-                           struct buf *out) DI_MUST_CHECK;
+                           struct buf *out);
 
 /* A streaming decoder for one zstd frame. One thread at a time. */
 struct decoder;
-enum di_err decoder_new(struct decoder **out) DI_MUST_CHECK;
+enum di_err decoder_new(struct decoder **out);
 void decoder_free(struct decoder *d);
 /* Begins a new frame, which may decode to at most max bytes. May fail with DI_NOMEM. */
-enum di_err decoder_begin(struct decoder *d, uint64_t max) DI_MUST_CHECK;
+enum di_err decoder_begin(struct decoder *d, uint64_t max);
 /* Sets the current frame's dictionary, which must outlive the frame. May fail with DI_NOMEM. */
-enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary) DI_MUST_CHECK;
+enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary);
 /*
  * Decodes the next len bytes and passes the output to on_data, in chunks that are valid only during
  * the call. Returns DI_PROTOCOL for an invalid frame, a window over 8 MiB, more than max bytes, or
@@ -66,7 +65,7 @@ enum di_err decoder_set_dictionary(struct decoder *d, struct slice dictionary) D
  */
 enum di_err decoder_feed(struct decoder *d, const void *bytes, size_t len,
                          enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
-                         void *arg) DI_MUST_CHECK;
+                         void *arg);
 /* Has the frame ended after decoding to exactly the `max` bytes given to decoder_begin? */
 bool decoder_is_complete(const struct decoder *d);
 
@@ -76,11 +75,11 @@ uint64_t coding_decoded_length(const void *frame, size_t len);
  * Decodes a complete frame and appends the result. Returns DI_PROTOCOL if the frame is invalid or
  * exceeds out's limit.
  */
-enum di_err coding_decode(const void *frame, size_t len, struct buf *out) DI_MUST_CHECK;
+enum di_err coding_decode(const void *frame, size_t len, struct buf *out);
 /* Like coding_decode, but replaces the frame in `body` with its contents, of at most max bytes. */
-enum di_err coding_decode_in_place(struct buf *body, size_t max) DI_MUST_CHECK;
+enum di_err coding_decode_in_place(struct buf *body, size_t max);
 /* Like coding_decode, but for gzip. The stream must be complete, with no trailing data. */
-enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
+enum di_err coding_gunzip(struct slice packed, struct buf *out);
 
 /*
  * Decodes a complete frame of exactly `size` decoded bytes, at most CODING_SHORT, and passes them
@@ -91,6 +90,6 @@ enum di_err coding_gunzip(struct slice packed, struct buf *out) DI_MUST_CHECK;
 enum di_err
 coding_decode_small_frame(const void *frame, size_t len, size_t size, struct slice dictionary,
                           enum di_err (*on_data)(void *arg, const void *bytes, size_t len),
-                          void *arg) DI_MUST_CHECK;
+                          void *arg);
 
 #endif

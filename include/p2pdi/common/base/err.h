@@ -2,7 +2,6 @@
 #ifndef P2PDI_BASE_ERR_H
 #define P2PDI_BASE_ERR_H
 
-#define DI_MUST_CHECK __attribute__((warn_unused_result))
 #define DI_PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 
 /* Buffer sizes for error messages. A long message may contain a path or another message. */
@@ -42,7 +41,7 @@
                   "entries, 64 MiB in total, 4 MiB for legacy peers)")                             \
     X(UNREADABLE, "the library's copy is unreadable; to replace it, specify that RFC by number")
 
-enum di_err {
+enum [[nodiscard]] di_err {
 #define X(name, text) DI_##name,
     DI_ERR_MAP(X)
 #undef X

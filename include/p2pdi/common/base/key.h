@@ -26,11 +26,11 @@ struct key_list {
 };
 
 /* Generates a random key. May fail with DI_NOMEM. */
-enum di_err key_generate(struct key *out) DI_MUST_CHECK;
+enum di_err key_generate(struct key *out);
 /* Formats the key for display: Crockford's base32, with two check characters. */
 void key_format(const struct key *k, char out[KEY_TEXT_SIZE]);
 /* Computes the HMAC-SHA-256 of the text under the key. May fail with DI_NOMEM. */
-enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out) DI_MUST_CHECK;
+enum di_err key_derive(const struct key *k, struct slice text, struct sha256 *out);
 
 /* Is the text a key, or does it contain something in key_format's layout, even if mistyped? */
 bool key_appears_in(const char *text);
@@ -46,14 +46,12 @@ void key_list_format(const struct key_list *l, struct buf *out);
  * comment. On DI_INVALID or DI_NOMEM, `why` describes the problem without revealing any part of a
  * key.
  */
-enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err key_list_parse(struct slice text, struct key_list *out, char why[KEY_WHY_SIZE]);
 /*
  * Loads the keys from a file. Returns DI_NOT_FOUND, DI_IN_USE if the file is world-readable or
  * world-writable, DI_INVALID if it is empty or damaged, or another system error. `why` receives the
  * message.
  */
-enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err key_list_load(const char *path, struct key_list *out, char why[KEY_WHY_SIZE]);
 
 #endif

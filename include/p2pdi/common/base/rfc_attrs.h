@@ -46,7 +46,7 @@ struct rfc_attrs {
 
 void rfc_attrs_format(struct buf *out, const struct rfc_attrs *f);
 /* Parses the attribute columns, and ignores any extra ones. Returns an error message, or NULL. */
-const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out) DI_MUST_CHECK;
+[[nodiscard]] const char *rfc_attrs_parse(struct slice columns, struct rfc_attrs *out);
 /* Appends the attributes to a JSON object. */
 void rfc_attrs_write_json(struct buf *out, const struct rfc_attrs *f);
 

@@ -19,8 +19,7 @@ struct thread {
  * Starts run(arg) in a thread with the given name (at most 15 characters). t must outlive the
  * thread, which blocks all signals except those raised by its own faults.
  */
-enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg)
-    DI_MUST_CHECK;
+enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *arg), void *arg);
 /* Waits for the thread to end. Does nothing if the thread never started. */
 void thread_join(struct thread *t);
 /* Detaches the thread. A later thread_join does nothing. */

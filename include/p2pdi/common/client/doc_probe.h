@@ -29,6 +29,6 @@ struct doc_probe {
  * document whether it holds it, and the connection can be reused.
  */
 enum di_err client_probe_documents(struct client *c, const struct doc_probe *probe,
-                                   int64_t deadline_us, size_t *responses) DI_MUST_CHECK;
+                                   int64_t deadline_us, size_t *responses);
 
 #endif

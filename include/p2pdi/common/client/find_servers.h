@@ -20,6 +20,6 @@ struct net_waker;
 size_t find_servers(struct net_waker *cancel, struct addr *out, size_t max);
 /* Like net_resolve, but also accepts FIND_ANY. */
 enum di_err find_server_addresses(const char *host, uint16_t port, struct addr *out, size_t max,
-                                  size_t *count) DI_MUST_CHECK;
+                                  size_t *count);
 
 #endif

@@ -13,6 +13,6 @@ struct wire_request holds_query_request(void);
 enum di_err holds_query_read(const struct reply *reply, const struct addr *server,
                              void (*visit)(void *arg, const struct wire_peer_row *row,
                                            struct slice holds),
-                             void *arg) DI_MUST_CHECK;
+                             void *arg);
 
 #endif

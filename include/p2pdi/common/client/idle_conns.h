@@ -27,9 +27,9 @@ struct client *idle_conns_take_tunnel(struct idle_conns *s);
  * Takes ownership of c, which may be NULL. If the cache was full, evicts and returns the oldest
  * connection; otherwise returns NULL.
  */
-struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us) DI_MUST_CHECK;
+[[nodiscard]] struct client *idle_conns_put(struct idle_conns *s, struct client *c, int64_t now_us);
 /* Removes and returns a connection that has been idle for too long, or NULL. */
-struct client *idle_conns_take_expired(struct idle_conns *s, int64_t now_us) DI_MUST_CHECK;
+[[nodiscard]] struct client *idle_conns_take_expired(struct idle_conns *s, int64_t now_us);
 /* Returns when the next connection expires; INT64_MAX if there is none. */
 int64_t idle_conns_next_expiry_us(const struct idle_conns *s);
 

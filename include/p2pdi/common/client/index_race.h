@@ -59,6 +59,6 @@ struct index_call {
  * Sends the request, and returns the result of on_reply or an error from client_call. While another
  * peer is sending an identical index, the call waits, and its deadlines are extended by that time.
  */
-enum di_err index_race_fetch(struct index_race *race, const struct index_call *call) DI_MUST_CHECK;
+enum di_err index_race_fetch(struct index_race *race, const struct index_call *call);
 
 #endif

@@ -22,7 +22,7 @@ struct http_page;
 #define ONESHOT_VERSION_SIZE 40
 
 /* Creates a client, which threads may share. `trace` is as in struct peer_config; may be NULL. */
-enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **out) DI_MUST_CHECK;
+enum di_err oneshot_new(peer_trace_fn *trace, void *trace_arg, struct oneshot **out);
 void oneshot_free(struct oneshot *a);
 /*
  * Declares that the registration servers run the original program, which speaks only the one-line
@@ -58,12 +58,11 @@ void oneshot_cancel(struct oneshot *a);
 
 /* PQUERY: calls visit for each active peer until it returns false. */
 enum di_err oneshot_get_peers(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
-                              bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
-    DI_MUST_CHECK;
+                              bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg);
 /* GET RFC-Index: calls visit for each document that the peer itself holds. row->holder is the peer's address. */
 enum di_err oneshot_get_index(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                              bool (*visit)(void *arg, const struct wire_index_row *row), void *arg)
-    DI_MUST_CHECK;
+                              bool (*visit)(void *arg, const struct wire_index_row *row),
+                              void *arg);
 
 /* Callbacks that receive one peer's index, when many peers are queried. */
 struct index_reader {
@@ -81,12 +80,12 @@ struct index_reader {
 };
 /* Like oneshot_get_index, but compressed. Identical indexes are usually downloaded only once. */
 enum di_err oneshot_get_index_dedup(struct oneshot *a, const struct addr *peer, int64_t deadline_us,
-                                    const struct index_reader *reader) DI_MUST_CHECK;
+                                    const struct index_reader *reader);
 /* PQUERY with "Holds: all": calls visit for each peer, dead or not, with the RFCs it holds. */
 enum di_err oneshot_get_holds(struct oneshot *a, const struct addr *rs, int64_t deadline_us,
                               void (*visit)(void *arg, const struct wire_peer_row *row,
                                             struct slice holds),
-                              void *arg) DI_MUST_CHECK;
+                              void *arg);
 
 /* State for polling a peer list or an index. Start with an empty version. */
 struct oneshot_poll_state {
@@ -98,8 +97,8 @@ struct oneshot_poll_state {
 /* Like oneshot_get_peers, but visits the list only if it differs from seen->version. */
 enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
                                struct oneshot_poll_state *seen, int64_t deadline_us,
-                               bool (*visit)(void *arg, const struct wire_peer_row *row), void *arg)
-    DI_MUST_CHECK;
+                               bool (*visit)(void *arg, const struct wire_peer_row *row),
+                               void *arg);
 /*
  * Like oneshot_get_index, but visits the index only if it differs from seen->version. The rows include
  * the documents of other holders that the peer knows of.
@@ -107,35 +106,35 @@ enum di_err oneshot_poll_peers(struct oneshot *a, const struct addr *rs,
 enum di_err oneshot_poll_index(struct oneshot *a, const struct addr *peer,
                                struct oneshot_poll_state *seen, int64_t deadline_us,
                                bool (*visit)(void *arg, const struct wire_index_row *row),
-                               void *arg) DI_MUST_CHECK;
+                               void *arg);
 /*
  * Asks the peer whether it holds specific documents (doc_probe.h). DI_PROTOCOL: the peer does not
  * support such requests, so the caller needs its index.
  */
 enum di_err oneshot_probe(struct oneshot *a, const struct addr *peer, const struct doc_probe *probe,
-                          int64_t deadline_us) DI_MUST_CHECK;
+                          int64_t deadline_us);
 /*
  * GET RFC: downloads a document into the empty buffer out. DI_NOT_FOUND: the peer does not hold it.
  * DI_BUSY: the peer is busy. DI_MISMATCH: the bytes do not have the announced SHA-256, or exceed
  * the maximum of out.
  */
 enum di_err oneshot_get_document(struct oneshot *a, const struct addr *peer, uint32_t rfc,
-                                 int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                                 int64_t deadline_us, struct buf *out);
 /* Reads the peer's Companions header field, if it sends one, into the empty buffer out. */
 enum di_err oneshot_get_companions_field(struct oneshot *a, const struct addr *peer,
-                                         int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                                         int64_t deadline_us, struct buf *out);
 /*
  * GET Companion: downloads the file into the empty buffer out, whose maximum limits the size.
  * Errors as for client_get_companion.
  */
 enum di_err oneshot_get_companion(struct oneshot *a, const struct addr *peer, const char *name,
-                                  int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                                  int64_t deadline_us, struct buf *out);
 /* Fetches a path over HTTP into the empty buffer out. Errors as for struct http_page. */
 enum di_err oneshot_page(struct oneshot *a, const struct addr *peer, struct slice path,
-                         int64_t deadline_us, struct buf *out) DI_MUST_CHECK;
+                         int64_t deadline_us, struct buf *out);
 /* Fetches several pages in one round trip (http_pages.h). Returns the result of the first. */
 enum di_err oneshot_pages(struct oneshot *a, const struct addr *peer, struct http_page *pages,
-                          size_t count, int64_t deadline_us) DI_MUST_CHECK;
+                          size_t count, int64_t deadline_us);
 
 struct oneshot_metric {
     const char *name; /* the metric's name, including its labels */
@@ -144,6 +143,6 @@ struct oneshot_metric {
 };
 /* Reads the named metrics from the /metrics of a peer or server. Errors as for oneshot_page. */
 enum di_err oneshot_get_metrics(struct oneshot *a, const struct addr *to, int64_t deadline_us,
-                                struct oneshot_metric *metrics, size_t count) DI_MUST_CHECK;
+                                struct oneshot_metric *metrics, size_t count);
 
 #endif

@@ -22,7 +22,7 @@ struct client_env;
  * every document is downloaded once, so that an index can give its length and digest. Otherwise
  * both are 0.
  */
-enum di_err originals_new(bool reads_documents, struct originals **out) DI_MUST_CHECK;
+enum di_err originals_new(bool reads_documents, struct originals **out);
 void originals_free(struct originals *o);
 /*
  * Records whether the server at this address runs the original program, according to the RS or the
@@ -65,6 +65,6 @@ struct original_link {
  * adapter is not needed any more.
  */
 enum di_err original_link_recv(struct original_link *l, void *bytes, size_t cap, size_t *got,
-                               int64_t deadline_us, struct net_stream **stream) DI_MUST_CHECK;
+                               int64_t deadline_us, struct net_stream **stream);
 
 #endif

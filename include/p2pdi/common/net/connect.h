@@ -16,7 +16,7 @@
  * ended last. cancel may be NULL.
  */
 enum di_err connect_one(const struct addr *to, int64_t deadline_us, const struct net_waker *cancel,
-                        int *fd, int64_t *took_us) DI_MUST_CHECK;
+                        int *fd, int64_t *took_us);
 
 #define RACE_EXTRA_FDS_MAX 4 /* maximum number of caller descriptors for race_step */
 #define RACE_LANES_MAX 8
@@ -62,8 +62,7 @@ void race_begin(struct race *r, const struct addr *to, size_t count,
  * Begins the next attempt if it is due, or else waits for the running attempts. Also polls the
  * caller's `count` descriptors in extra_fds, and sets their revents.
  */
-enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_fds, size_t count)
-    DI_MUST_CHECK;
+enum di_err race_step(struct race *r, int64_t deadline_us, struct pollfd *extra_fds, size_t count);
 /* Stops watching the waker that can cancel the race, so that the waker may be freed first. */
 void race_forget_waker(struct race *r);
 bool race_is_won(const struct race *r);
@@ -75,15 +74,15 @@ size_t race_winning_lane(const struct race *r);
  * Closes the losing attempts, and stores the winner's socket in *fd. Returns an error if there is
  * no winner. `err` is the error that ended the race early, or DI_OK.
  */
-enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us) DI_MUST_CHECK;
+enum di_err race_end(struct race *r, enum di_err err, int *fd, int64_t *took_us);
 /* Calls race_step until the race is over, and then race_end. */
-enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us) DI_MUST_CHECK;
+enum di_err race_run(struct race *r, int64_t deadline_us, int *fd, int64_t *took_us);
 
 /*
  * Begins a single non-blocking connect. With from_own, it uses the source address set by
  * net_set_source_address. Once *fd is writable, connect_outcome returns the result.
  */
-enum di_err connect_begin(const struct addr *to, bool from_own, int *fd) DI_MUST_CHECK;
+enum di_err connect_begin(const struct addr *to, bool from_own, int *fd);
 enum di_err connect_outcome(int fd);
 /* Makes TCP send keep-alive probes often enough for NAT routers that drop idle mappings quickly. */
 void connect_keep_nat_mapping(int fd);
@@ -101,7 +100,7 @@ size_t connect_expand_zones(const struct addr *a, struct addr out[CONNECT_MAX]);
 size_t connect_fd_share(size_t wanted);
 
 /* Waits until one of fds is ready. Returns DI_TIMEOUT at the deadline. */
-enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err poll_until(struct pollfd *fds, size_t count, int64_t deadline_us);
 /* Translates the errno of a failed socket call. Never returns DI_OK. */
 enum di_err socket_error(int errnum);
 

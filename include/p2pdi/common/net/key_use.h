@@ -18,7 +18,7 @@ void net_keys_count_connection(const char *name);
  * Registers the socket fd to be shut down when the named key is removed from the key file. Returns
  * false if the key is already gone, or if out of memory.
  */
-bool net_keys_bind_socket(int fd, const char *name) DI_MUST_CHECK;
+[[nodiscard]] bool net_keys_bind_socket(int fd, const char *name);
 /* Undoes net_keys_bind_socket for fd, if fd was bound. Call it before the socket is closed. */
 void net_keys_unbind_socket(int fd);
 

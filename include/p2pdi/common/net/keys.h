@@ -14,7 +14,7 @@
  * missing or is corrupt, the current keys are kept. Call it on the main thread, before the first
  * connection.
  */
-enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err net_keys_open(const char *path, char why[KEY_WHY_SIZE]);
 /* Forgets the keys, if any. Call it on the main thread, after the last connection has closed. */
 void net_keys_close(void);
 

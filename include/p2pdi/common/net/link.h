@@ -51,7 +51,7 @@ enum net_io net_link_detect_tls(struct net_link *l);
  * Prepares a client's TLS handshake with key, for net_link_handshake. Returns false if out of
  * memory.
  */
-bool net_link_start_tls(struct net_link *l, const struct key *key) DI_MUST_CHECK;
+[[nodiscard]] bool net_link_start_tls(struct net_link *l, const struct key *key);
 /* Continues the TLS handshake, which is CPU-intensive. NET_IO_DONE: the link is secure. */
 enum net_io net_link_handshake(struct net_link *l);
 

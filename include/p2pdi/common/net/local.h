@@ -14,7 +14,7 @@
  * earlier process. This process gets SIGIO when a client connects. The errors include DI_ACCESS,
  * DI_READ_ONLY, DI_NO_SPACE and DI_NOT_FOUND.
  */
-enum di_err net_local_listen(const char *dir, const char *name, int *out_fd) DI_MUST_CHECK;
+enum di_err net_local_listen(const char *dir, const char *name, int *out_fd);
 /* Closes the listening socket fd, and removes its file dir/name. */
 void net_local_close(int fd, const char *dir, const char *name);
 /*
@@ -31,6 +31,6 @@ int net_local_accept(int fd);
  * Connects to dir/name. DI_NOT_FOUND or DI_REFUSED: no program listens there. DI_ACCESS: the socket
  * belongs to another user. DI_BUSY: its backlog is full.
  */
-enum di_err net_local_connect(const char *dir, const char *name, int *out_fd) DI_MUST_CHECK;
+enum di_err net_local_connect(const char *dir, const char *name, int *out_fd);
 
 #endif

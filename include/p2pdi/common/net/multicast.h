@@ -19,8 +19,7 @@ struct net_waker;
  * wildcard. After net_multicast_join, the sockets receive messages sent to the group at `port`.
  * With port 0, they receive only the replies to their own messages.
  */
-enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net_multicast **out)
-    DI_MUST_CHECK;
+enum di_err net_multicast_open(const struct addr *own, uint16_t port, struct net_multicast **out);
 /* Closes the sockets and frees g, which may be NULL. */
 void net_multicast_close(struct net_multicast *g);
 /* Joins the group on every network interface. Call it again when interfaces change. Any thread. */
@@ -37,7 +36,7 @@ bool net_multicast_reply(struct net_multicast *g, const struct addr *to, const v
  */
 enum di_err net_multicast_receive(struct net_multicast *g, struct net_waker *cancel,
                                   int64_t deadline_us, void *bytes, size_t cap, size_t *got,
-                                  struct addr *from) DI_MUST_CHECK;
+                                  struct addr *from);
 
 /*
  * Finds the address by which others in the network probably reach this machine, with port 0. It

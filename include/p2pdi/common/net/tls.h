@@ -18,7 +18,7 @@ typedef bool tls_find_fn(struct slice name, struct key *out);
 typedef enum net_io tls_recv_fn(struct net_link *l, void *bytes, size_t cap, size_t *got);
 
 /* Sets OpenSSL up for this process, on the main thread. Call tls_library_fini even after a failure. */
-enum di_err tls_library_init(tls_find_fn *find_key) DI_MUST_CHECK;
+enum di_err tls_library_init(tls_find_fn *find_key);
 void tls_library_fini(void);
 
 /*
@@ -49,7 +49,7 @@ bool tls_has_pending(const struct tls *t);
 /*
  * Encrypts all len bytes into tls_output. Returns false if the session is broken or out of memory.
  */
-bool tls_write(struct tls *t, const void *bytes, size_t len) DI_MUST_CHECK;
+[[nodiscard]] bool tls_write(struct tls *t, const void *bytes, size_t len);
 /* Adds TLS's close_notify to the output, unless it was sent already or the session has failed. */
 void tls_queue_close_notify(struct tls *t);
 

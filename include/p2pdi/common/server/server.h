@@ -146,7 +146,7 @@ struct server_config {
  */
 enum di_err server_start(const struct server_config *cfg, const struct server_callbacks *service,
                          void *ctx, struct stats_counters *stats, struct server **out,
-                         char why[160]) DI_MUST_CHECK;
+                         char why[160]);
 /* Returns the listening address, including the actual port if port 0 was requested. */
 const struct addr *server_addr(const struct server *s);
 /* Changes send_rate_max, even for responses in progress. Any thread. */

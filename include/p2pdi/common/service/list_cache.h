@@ -53,7 +53,7 @@ struct list_cache;
  * stale lists of that kind. `source` and `ctx` must outlive the cache.
  */
 enum di_err list_cache_new(const struct list_source *source, void *ctx, uint64_t held_max,
-                           struct list_cache **out) DI_MUST_CHECK;
+                           struct list_cache **out);
 /* Frees the cache, after callers have released all its pages. Accepts NULL. */
 void list_cache_free(struct list_cache *c);
 /*
@@ -64,7 +64,7 @@ void list_cache_free(struct list_cache *c);
  * write callback.
  */
 enum di_err list_cache_get(struct list_cache *c, const struct list_key *key, int64_t requested_us,
-                           struct shared_body **out) DI_MUST_CHECK;
+                           struct shared_body **out);
 /* Frees lists too old to be served. Not for sources with LIST_HUGE, which need old lists. */
 void list_cache_evict_stale(struct list_cache *c, int64_t now_us);
 

@@ -74,13 +74,12 @@ struct service {
  * Creates s->list_cache and s->waiters; the caller must have set the preceding fields. Call
  * service_fini afterwards, even after an error.
  */
-enum di_err service_init(struct service *s, const struct list_source *lists) DI_MUST_CHECK;
+enum di_err service_init(struct service *s, const struct list_source *lists);
 /*
  * Starts listening. Overrides cfg.thread_prefix and cfg.message_max_bytes. On failure, `why`
  * receives a message.
  */
-enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err service_start(struct service *s, struct server_config cfg, char why[DI_WHY_SIZE]);
 /* Stops accepting connections. Responses in progress get grace_us to finish. */
 void service_stop(struct service *s, int64_t grace_us);
 void service_fini(struct service *s);

@@ -12,7 +12,7 @@
 #include <stdint.h>
 
 struct waiters;
-enum di_err waiters_new(struct waiters **out) DI_MUST_CHECK;
+enum di_err waiters_new(struct waiters **out);
 /* Also frees any pending requests. */
 void waiters_free(struct waiters *w);
 /* Are there no pending requests? Any thread. */
@@ -22,7 +22,7 @@ bool waiters_is_empty(const struct waiters *w);
  * of `request`, which must be on the heap. Fails with DI_LIMIT or DI_NOMEM.
  */
 enum di_err waiters_add(struct waiters *w, struct server_token token, int64_t deadline_us,
-                        void *request) DI_MUST_CHECK;
+                        void *request);
 /* Drops the request of a closed connection. The listener calls this from its `dropped` callback. */
 void waiters_drop(struct waiters *w, struct server_token token);
 /*

@@ -12,10 +12,10 @@
  * Reads the file into a string that the caller frees. Returns DI_NOT_FOUND if it is missing, or
  * DI_CORRUPT if it is damaged. root is the --state directory.
  */
-enum di_err dashboard_file_read(const char *root, char **text) DI_MUST_CHECK;
+enum di_err dashboard_file_read(const char *root, char **text);
 /* Consumes the next setting of a text from dashboard_file_read. Returns false at the end. */
 bool dashboard_file_next_setting(struct slice *text, struct slice *name, struct slice *value);
 /* Sets one line; an empty value removes it. A damaged file is replaced. */
-enum di_err dashboard_file_set(const char *root, const char *name, const char *value) DI_MUST_CHECK;
+enum di_err dashboard_file_set(const char *root, const char *name, const char *value);
 
 #endif

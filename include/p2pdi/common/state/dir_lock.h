@@ -12,14 +12,14 @@
 
 /* Like state_dir_open, but also lets others find this process's id until state_dir_close. */
 enum di_err state_lock_dir(const char *root, const char *name, struct state_dir *out,
-                           char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+                           char why[DI_WHY_SIZE]);
 /*
  * Like state_lock_dir, but for a peer's directory, which may be in any slot (host_slots.h). If
  * another computer has locked it, this uses another directory of the same name. Returns DI_IN_USE
  * if a process on this computer has locked one; out->path then names that directory.
  */
 enum di_err state_lock_peer_dir(const char *root, const char *name, struct state_dir *out,
-                                char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+                                char why[DI_WHY_SIZE]);
 
 /*
  * Returns the PID of the process that has locked dir, or 0 if there is none or its PID is not

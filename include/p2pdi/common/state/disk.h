@@ -19,10 +19,10 @@ static inline bool disk_reports_changes(int dir_fd)
  * this syncs the whole disk. If that is unsupported too, it sets *is_unsure, which may be NULL.
  * DI_IO, DI_NO_SPACE and DI_READ_ONLY mean that data was not written; errno has the cause.
  */
-enum di_err disk_sync(int fd, int (*sync_fn)(int fd), bool *is_unsure) DI_MUST_CHECK;
+enum di_err disk_sync(int fd, int (*sync_fn)(int fd), bool *is_unsure);
 /* The two halves of disk_sync, for many files on one disk: submit each file, then flush once. */
-enum di_err disk_submit(int fd, int (*sync_fn)(int fd), bool *is_unsure) DI_MUST_CHECK;
-enum di_err disk_flush(int fd, bool *is_unsure) DI_MUST_CHECK;
+enum di_err disk_submit(int fd, int (*sync_fn)(int fd), bool *is_unsure);
+enum di_err disk_flush(int fd, bool *is_unsure);
 #define DISK_NO_SYNC_TEXT                                                                          \
     "this disk does not support syncing, so documents may be lost in a power failure"
 

@@ -33,7 +33,7 @@ enum slot_group { SLOT_GROUP_PEERS, SLOT_GROUP_SERVERS };
  * is false. `holder` then receives the name of the computer in slot 1, or "" if it is unknown.
  */
 enum di_err state_slot_acquire(const char *root, enum slot_group group, bool can_use_other_slot,
-                               char holder[STATE_HOST_NAME_SIZE]) DI_MUST_CHECK;
+                               char holder[STATE_HOST_NAME_SIZE]);
 
 /* Returns the directory of this computer's slot: root, or a path in buffer. Any thread. */
 const char *state_own_slot_path(const char *root, char buffer[STATE_PATH_SIZE]);

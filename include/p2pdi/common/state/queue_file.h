@@ -39,9 +39,8 @@ void queue_file_add(struct queue_file *q, uint32_t rfc, const struct addr *holde
 /* Removes the RFCs from first to last from all lines. */
 void queue_file_remove(struct queue_file *q, uint32_t first, uint32_t last);
 /* Loads a queue; a missing file gives an empty one. On DI_CORRUPT or DI_NOMEM, out is empty. */
-enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out)
-    DI_MUST_CHECK;
+enum di_err queue_file_load(const char *dir, const char *name, struct queue_file *out);
 /* Replaces the file if q has changed, and deletes it if q is empty. Does not sync. */
-enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q) DI_MUST_CHECK;
+enum di_err queue_file_save(const char *dir, const char *name, struct queue_file *q);
 
 #endif

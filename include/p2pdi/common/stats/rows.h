@@ -81,7 +81,7 @@ void rows_clear(struct rows *r);
 /* Drops whole chunks from the front, leaving fewer than max + ROWS_PER_CHUNK rows. */
 void rows_drop_front(struct rows *r, size_t max);
 /* Initialises *out to share all chunks of r. May fail with DI_NOMEM. */
-enum di_err rows_snapshot(const struct rows *r, struct rows *out) DI_MUST_CHECK;
+enum di_err rows_snapshot(const struct rows *r, struct rows *out);
 /*
  * Is it time to scan a table of `count` rows again? The last scan was `age_us` ago, and took
  * `cost_us`. Small tables are always due; scans of large ones are limited to a small fraction of

@@ -30,8 +30,8 @@ enum wire_parse_status wire_frame_any_form(struct wire_frame *f, const char *dat
  * Cookie are used. The connection closes after GET RFC and CLOSE CONNECTION; the latter is not in
  * enum wire_method, and is represented by WIRE_METHOD_COUNT.
  */
-int wire_parse_any_form(const char *request, size_t len, struct wire_request *out,
-                        struct wire_fault *fault) DI_MUST_CHECK;
+[[nodiscard]] int wire_parse_any_form(const char *request, size_t len, struct wire_request *out,
+                                      struct wire_fault *fault);
 /*
  * Appends a one-line request. r->host names the server. WIRE_METHOD_COUNT means CLOSE CONNECTION.
  */

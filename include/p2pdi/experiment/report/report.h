@@ -64,21 +64,19 @@ void report_svg_totals(struct buf *out, const struct experiment *e);
  * if it is missing, and sets *was_created so that the caller can remove it if there is no report.
  * Sets `why` on failure.
  */
-enum di_err report_prepare_dir(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err report_prepare_dir(const char *dir, bool *was_created, char why[DI_LONG_WHY_SIZE]);
 /*
  * Moves the files of an earlier report in `dir` to a new subdirectory. Sets `archive_dir` to its
  * path, or to "" if there is no earlier report. Sets `why` on failure.
  */
 enum di_err report_archive_previous(const char *dir, char archive_dir[PATH_MAX],
-                                    char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                                    char why[DI_LONG_WHY_SIZE]);
 /*
  * Writes report.txt, report.html, report.json, files.csv, matrix.csv, runs.csv, TASK.svg for each
  * task and totals.svg to `dir`, which is created if it is missing. Replaces an earlier report, and
  * removes its plots of other tasks. On failure, `why` names the file.
  */
-enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err report_write(const struct experiment *e, const char *dir, char why[DI_LONG_WHY_SIZE]);
 
 /* ---- progress -------------------------------------------------------------------------------- */
 

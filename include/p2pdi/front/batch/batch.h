@@ -118,7 +118,7 @@ struct batch_command {
  * batch_command_fini afterwards.
  */
 enum di_err batch_command_parse(struct slice text, struct batch_command *out,
-                                char why[BATCH_WHY_SIZE], const char **hint) DI_MUST_CHECK;
+                                char why[BATCH_WHY_SIZE], const char **hint);
 void batch_command_fini(struct batch_command *c);
 /* Removes the first word from the text, and returns the command that it names, or BATCH_VERBS if none. */
 enum batch_verb batch_parse_verb(struct slice *text);

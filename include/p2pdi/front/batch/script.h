@@ -12,12 +12,12 @@
  * has no peer, only the syntax is checked.
  */
 enum cli_exit script_run_text(struct batch_session *s, const char *name, unsigned line,
-                              struct slice text) DI_MUST_CHECK;
+                              struct slice text);
 /*
  * Runs commands from standard input, each line as soon as it arrives. On a terminal, it continues
  * after a failure.
  */
-enum cli_exit script_run_input(struct batch_session *s) DI_MUST_CHECK;
+enum cli_exit script_run_input(struct batch_session *s);
 /*
  * Keeps serving after the last command until there has been no upload for two seconds, or for two
  * minutes at most. Returns immediately unless the script has downloaded and other peers may need

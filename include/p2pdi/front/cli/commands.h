@@ -9,8 +9,7 @@
 #include "p2pdi/front/console/problem.h"
 #include "p2pdi/front/setup/cmd_context.h"
 
-#define X(ID, name, ...)                                                                           \
-    enum cli_exit cmd_##name(struct cmd_context *w, struct events *e) DI_MUST_CHECK;
+#define X(ID, name, ...) enum cli_exit cmd_##name(struct cmd_context *w, struct events *e);
 COMMAND_MAP(X)
 #undef X
 

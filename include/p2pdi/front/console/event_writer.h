@@ -52,6 +52,6 @@ void event_writer_flush(struct event_writer *w);
  * Flushes the queue and stops the thread. Returns false if writing to standard output failed,
  * unless the reader closed it.
  */
-bool event_writer_fini(struct event_writer *w) DI_MUST_CHECK;
+[[nodiscard]] bool event_writer_fini(struct event_writer *w);
 
 #endif

@@ -17,7 +17,7 @@ struct log_file {
 };
 
 /* Opens DIR/log for appending. After an error log_file_write does nothing. */
-enum di_err log_file_open(struct log_file *f, const char *dir) DI_MUST_CHECK;
+enum di_err log_file_open(struct log_file *f, const char *dir);
 void log_file_close(struct log_file *f);
 /* Writes one line with time and level, without control characters. Errors are ignored. */
 void log_file_write(struct log_file *f, enum log_level level, struct slice line);

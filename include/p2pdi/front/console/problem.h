@@ -29,7 +29,7 @@
     X(TERMINATED, 143,                                                                             \
       "The program was terminated by SIGTERM or SIGHUP. It shut down cleanly, as with SIGINT.")
 
-enum cli_exit {
+enum [[nodiscard]] cli_exit {
 #define X(name, code, meaning) CLI_EXIT_##name = (code),
     CLI_EXIT_MAP(X)
 #undef X

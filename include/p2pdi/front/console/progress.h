@@ -45,7 +45,7 @@ struct progress {
 
 void progress_init(struct progress *p, struct events *e);
 /* Starts the drawing thread. */
-enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar) DI_MUST_CHECK;
+enum di_err progress_start(struct progress *p, struct peer *peer, bool has_bar);
 /* Removes the bar. Must be called before peer_stop. */
 void progress_stop(struct progress *p);
 void progress_fini(struct progress *p);

@@ -12,7 +12,7 @@
  * Starts the signal thread. Call it before any other thread starts. It ignores SIGPIPE, leaves
  * SIGHUP ignored under nohup, and ignores SIGTTOU if the process is in the background.
  */
-enum di_err signals_start(void) DI_MUST_CHECK;
+enum di_err signals_start(void);
 void signals_stop(void);
 /* Is fd a terminal on which the process is in the background (`p2pdi rs &`, bg)? Any thread. */
 bool signals_in_background(int fd);

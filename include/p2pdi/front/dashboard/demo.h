@@ -17,6 +17,6 @@ enum demo_kind {
  * user leaves with Enter; the pointer may be NULL. Main thread.
  */
 enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, struct experiment *out,
-                      bool *should_continue, char why[DI_LONG_WHY_SIZE]) DI_MUST_CHECK;
+                      bool *should_continue, char why[DI_LONG_WHY_SIZE]);
 
 #endif

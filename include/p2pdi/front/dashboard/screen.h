@@ -24,7 +24,7 @@ struct screen;
  * Reports its own errors.
  */
 enum cli_exit screen_open(const struct options *o, const char *library, struct events *e,
-                          bool should_show, struct screen **out) DI_MUST_CHECK;
+                          bool should_show, struct screen **out);
 bool screen_is_hidden(const struct screen *s);
 void screen_free(struct screen *s);
 
@@ -39,10 +39,10 @@ void screen_on_trace(void *arg, bool received, const struct addr *remote, const 
                      size_t len);
 
 /* Shows the dashboard until the user quits or a signal arrives. The log file is kept in `state`. */
-enum cli_exit screen_run_rs(struct screen *s, const char *state) DI_MUST_CHECK;
+enum cli_exit screen_run_rs(struct screen *s, const char *state);
 /* Like screen_run_rs, for a peer. `startup_commands` may be NULL. */
 enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *state,
-                              const char *startup_commands) DI_MUST_CHECK;
+                              const char *startup_commands);
 
 /*
  * Makes the dashboard available to `p2pdi top` through a socket in the directory `state`. The peer
@@ -57,7 +57,7 @@ void screen_stop_serving(struct screen *s);
  * Runs a dashboard on the terminal, then stops redirecting the output of `e`. `root` is the state
  * directory for the user's settings; if it is NULL, they are not saved. Main thread.
  */
-enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root) DI_MUST_CHECK;
+enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *root);
 /* Sets the command completions for a dashboard of kind cfg->kind. */
 void screen_set_completions(struct tui_config *cfg);
 /*

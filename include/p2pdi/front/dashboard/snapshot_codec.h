@@ -23,6 +23,6 @@ void snapshot_codec_write(struct buf *out, const struct snapshot *before, const 
  * again, since the sender may be a less privileged user. After DI_PROTOCOL (malformed message) or
  * DI_NOMEM, the board may only be passed to snap_builder_fini.
  */
-enum di_err snapshot_codec_read(struct snap_builder *b, struct slice message) DI_MUST_CHECK;
+enum di_err snapshot_codec_read(struct snap_builder *b, struct slice message);
 
 #endif

@@ -23,7 +23,7 @@ struct top_screen {
     bool is_finished; /* no more updates will arrive, so the dashboard closes */
 };
 
-enum di_err top_screen_init(struct top_screen *s) DI_MUST_CHECK;
+enum di_err top_screen_init(struct top_screen *s);
 void top_screen_fini(struct top_screen *s);
 
 /*
@@ -37,7 +37,6 @@ void top_screen_configure(struct top_screen *s, struct tui_config *cfg);
  * Waits for data, and shows it until the user quits, a signal arrives or `is_finished` is set.
  * `cfg` supplies the kind and the command callbacks, whose ctx is `s`. Main thread.
  */
-enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_config *cfg)
-    DI_MUST_CHECK;
+enum cli_exit top_screen_run(struct top_screen *s, struct events *e, struct tui_config *cfg);
 
 #endif

@@ -68,7 +68,7 @@ struct viewers_config {
 struct viewers;
 
 /* Copies cfg, but not its strings. Main thread. */
-enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out) DI_MUST_CHECK;
+enum di_err viewers_start(const struct viewers_config *cfg, struct viewers **out);
 /* Disconnects the viewers, and frees `v`, which may be NULL. */
 void viewers_stop(struct viewers *v);
 

@@ -11,6 +11,6 @@
  * error to lookup_session_run.
  */
 enum di_err mcp_run_tool(struct lookup_session *session, const struct mcp_call *call,
-                         struct buf *out, enum cli_exit *code) DI_MUST_CHECK;
+                         struct buf *out, enum cli_exit *code);
 
 #endif

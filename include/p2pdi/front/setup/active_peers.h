@@ -49,8 +49,8 @@ enum peers_source {
  * Notifies the user when falling back on cached peers. A signal interrupts the wait. Clears any
  * callback set with signals_set_exit_callback.
  */
-enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
-                                     const struct peers_request *q, struct peer_table *out,
-                                     struct problem *p) DI_MUST_CHECK;
+[[nodiscard]] enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
+                                                   const struct peers_request *q,
+                                                   struct peer_table *out, struct problem *p);
 
 #endif

@@ -18,8 +18,7 @@ void drafts_compare_with_rfcs(struct cmd_context *w, struct events *e);
  */
 bool drafts_is_file(const char *argument);
 /* Reads the named file as a draft (rfc/cite/draft.h), or reports the error. */
-enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out)
-    DI_MUST_CHECK;
+enum cli_exit drafts_read(struct events *e, const char *argument, struct rfc_location *out);
 /*
  * Returns the error message suffix ", and no such file exists" if the argument looks like a path,
  * and otherwise "".

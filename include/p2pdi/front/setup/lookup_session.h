@@ -53,8 +53,8 @@ struct lookup_session {
 
 /* Sets up a session, calls `run` with it, and reports any error that `run` returns. */
 enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
-                                 enum di_err (*run)(struct lookup_session *q, void *arg), void *arg)
-    DI_MUST_CHECK;
+                                 enum di_err (*run)(struct lookup_session *q, void *arg),
+                                 void *arg);
 /*
  * Resets the session if the user has cancelled a wait. Full-screen views call this after each
  * lookup.
@@ -71,7 +71,7 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need);
  */
 enum di_err lookup_session_expand_series(struct lookup_session *q, enum rfc_series series,
                                          uint32_t number, struct number_set *out,
-                                         enum cli_exit *code) DI_MUST_CHECK;
+                                         enum cli_exit *code);
 /* Queues the warnings about an incomplete result, for lookup_session_report_gaps. */
 void lookup_session_add_gaps(struct lookup_session *q, const struct lookup_gaps *gaps);
 /* Queues the document's warnings like lookup_session_add_gaps, and closes the document. */
@@ -91,18 +91,15 @@ void lookup_session_report_updated_rfcs(struct events *e, struct number_set *rfc
  * from the failed lookup.
  */
 enum cli_exit lookup_session_fail_not_found(struct lookup_session *q,
-                                            const struct lookup_gaps *gaps, const char *what)
-    DI_MUST_CHECK;
+                                            const struct lookup_gaps *gaps, const char *what);
 /* Like lookup_session_fail_not_found, for a single RFC. The hint explains how to get that RFC. */
 enum cli_exit lookup_session_fail_rfc_not_found(struct lookup_session *q,
-                                                const struct lookup_rfc *doc, const char *what)
-    DI_MUST_CHECK;
+                                                const struct lookup_rfc *doc, const char *what);
 /* Reports that no text of the RFC exists, for example because it was never issued. */
 enum cli_exit lookup_session_fail_absent(struct lookup_session *q, uint32_t rfc,
-                                         enum rfc_absence absence) DI_MUST_CHECK;
+                                         enum rfc_absence absence);
 /* Reports why the document's text could not be read (doc->text_err). */
-enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct lookup_rfc *doc)
-    DI_MUST_CHECK;
+enum cli_exit lookup_session_fail_no_text(struct lookup_session *q, struct lookup_rfc *doc);
 /*
  * Checks the first few RFC numbers in `numbers`, and reports those for which no text exists.
  * Returns true if every number in `numbers` was reported.

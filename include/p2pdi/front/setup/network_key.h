@@ -10,7 +10,7 @@
  * without a key, as do the programs that it starts. Call net_keys_close after the command.
  */
 enum cli_exit network_key_begin(const struct cmd_needs *n, const struct options *o,
-                                struct events *e) DI_MUST_CHECK;
+                                struct events *e);
 /* Reports an error from key_list_load. */
 enum cli_exit network_key_fail(struct events *e, const char *path, enum di_err err,
                                const char *why);

@@ -21,7 +21,7 @@ bool related_has_series(struct slice line);
 void related_parse_typed(struct slice line, struct batch_command *out);
 /* Appends the line, replacing each series with the numbers of its RFCs. Reports any failure. */
 enum cli_exit related_expand_series(struct cmd_context *w, struct events *e, struct slice line,
-                                    struct buf *out) DI_MUST_CHECK;
+                                    struct buf *out);
 
 /*
  * Checks the first few RFC numbers, and reports those for which no text exists, since retrying
@@ -38,7 +38,7 @@ void related_report_absent(struct cmd_context *w, struct peer *peer, struct even
 enum di_err related_collect_references(const struct cmd_context *w, struct peer *peer,
                                        struct events *e, enum reference_scope which,
                                        const struct batch_command *requested,
-                                       struct batch_command *out) DI_MUST_CHECK;
+                                       struct batch_command *out);
 
 /* State of the "successors" thread, which checks whether RFCs are obsolete while they download. */
 struct successor_lookup {

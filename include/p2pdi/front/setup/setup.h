@@ -28,16 +28,16 @@ size_t setup_resolve_servers_unprobed(const struct cmd_context *w, struct addr o
                                       struct problem *p);
 /* Resolves the servers of --rs, and moves one that accepts a connection to the front. */
 enum cli_exit setup_resolve_servers(const struct cmd_context *w, struct addr out[PEER_RS_MAX],
-                                    size_t *count, struct problem *p) DI_MUST_CHECK;
+                                    size_t *count, struct problem *p);
 /* These return the cause and the advice to print when a request to a server has failed. */
 const char *setup_server_error_text(enum di_err err);
 const char *setup_server_hint(enum di_err err);
 /* Resolves --listen. */
-enum cli_exit setup_resolve_listen(const struct cmd_context *w, struct addr *out, struct problem *p)
-    DI_MUST_CHECK;
+enum cli_exit setup_resolve_listen(const struct cmd_context *w, struct addr *out,
+                                   struct problem *p);
 /* Opens and locks the subdirectory `name` of the state directory. */
 enum cli_exit setup_open_state(const struct cmd_context *w, const char *name, struct state_dir *out,
-                               struct problem *p) DI_MUST_CHECK;
+                               struct problem *p);
 /* Copies the longest prefix of the path that exists on disk. */
 void setup_existing_prefix(const char *path, char out[STATE_PATH_SIZE]);
 /* Sets the hint for an error with the directory given by `option`. */
@@ -54,7 +54,7 @@ bool setup_disk_is_unmounted(const struct cmd_context *w, struct absent_mount *d
  * `listen_failed` means that its port could not be opened.
  */
 enum cli_exit setup_describe_failure(const struct cmd_context *w, enum di_err err, const char *why,
-                                     bool listen_failed, struct problem *p) DI_MUST_CHECK;
+                                     bool listen_failed, struct problem *p);
 
 /* A running peer with its locked state directory. */
 struct setup_peer {
@@ -70,15 +70,15 @@ struct setup_peer {
  */
 enum cli_exit setup_peer_open(const struct cmd_context *w, peer_event_fn *on_event,
                               peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                              struct events *e) DI_MUST_CHECK;
+                              struct events *e);
 /* Starts a peer that does not register, listens only on loopback, and offers nothing. */
 enum cli_exit setup_peer_open_private(const struct cmd_context *w, peer_event_fn *on_event,
                                       peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                      struct events *e) DI_MUST_CHECK;
+                                      struct events *e);
 /* Like setup_peer_open, but leaves it to the caller to call peer_emit_listening when ready. */
 enum cli_exit setup_peer_open_unannounced(const struct cmd_context *w, peer_event_fn *on_event,
                                           peer_trace_fn *trace, void *arg, struct setup_peer *out,
-                                          struct events *e) DI_MUST_CHECK;
+                                          struct events *e);
 /* Unregisters from the server, stops the peer and unlocks the state directory. */
 void setup_peer_close(struct setup_peer *s);
 /*

@@ -11,12 +11,11 @@
  * Applies --trust and --unlisted to the process, before a command runs. If a command does not
  * accept these options, its child processes trust no signer.
  */
-enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e) DI_MUST_CHECK;
+enum cli_exit signed_list_begin(const struct cmd_context *w, struct events *e);
 /* Reloads the library's signed list if it has changed since signed_list_begin. */
 void signed_list_refresh(const struct cmd_context *w);
 /* Opens the library directory, or reports the error. */
-enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd)
-    DI_MUST_CHECK;
+enum cli_exit signed_list_open_library(const struct cmd_context *w, struct events *e, int *out_fd);
 /*
  * Prints a file's state, such as "missing". `file` is an RFC number or a SUMS_COMPANION value.
  * `why` may be NULL.

@@ -33,7 +33,7 @@ struct daemons {
  * argument, also finds daemons that use other directories. After DI_NOMEM, the list may be
  * incomplete.
  */
-enum di_err daemons_find(const struct options *o, struct daemons *out) DI_MUST_CHECK;
+enum di_err daemons_find(const struct options *o, struct daemons *out);
 /* Closes all connections. */
 void daemons_fini(struct daemons *s);
 

@@ -30,7 +30,7 @@ struct companion_file {
  * cache the editions, so that the next run need not read the files again; it may be NULL. No file
  * is read until companions_refresh. Fails with DI_NOMEM.
  */
-enum di_err companions_new(int dir_fd, const char *state, struct companions **out) DI_MUST_CHECK;
+enum di_err companions_new(int dir_fd, const char *state, struct companions **out);
 void companions_free(struct companions *all);
 
 /* Reads the files that have changed since the last call, and the signed list. One thread at a time. */
@@ -49,12 +49,11 @@ void companions_update_cache(int dir_fd, const char *state);
  * A file is not parsed if the cache in `state`, which may be NULL or another library's, has its hash.
  */
 enum di_err companions_scan_once(int dir_fd, const char *state,
-                                 struct companion_file out[COMPANION_COUNT]) DI_MUST_CHECK;
+                                 struct companion_file out[COMPANION_COUNT]);
 /* Did the last companions_refresh fail to read the user's or the received copy of c? */
 bool companions_has_read_failed(struct companions *all, enum companion c);
 /* Opens f for reading. Returns DI_IN_USE if the file has changed since f was filled in. */
-enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd)
-    DI_MUST_CHECK;
+enum di_err companions_open(struct companions *all, const struct companion_file *f, int *out_fd);
 
 /*
  * Stores an edition from a peer, replacing the last received one. Errors: DI_INVALID if it is
@@ -62,14 +61,14 @@ enum di_err companions_open(struct companions *all, const struct companion_file 
  * DI_ACCESS, DI_IO. One thread at a time.
  */
 enum di_err companions_receive(struct companions *all, enum companion c, struct slice bytes,
-                               const char **why) DI_MUST_CHECK;
+                               const char **why);
 
 /*
  * Reads an entire file as a candidate for companion c, without following symbolic links. The caller
  * frees *bytes. Returns DI_LIMIT if the file is too large.
  */
 enum di_err companion_read(int dir_fd, const char *path, enum companion c, char **bytes,
-                           struct file_id *id) DI_MUST_CHECK;
+                           struct file_id *id);
 /* Is a retry worthwhile after companion_read has returned err and id? */
 bool companion_error_is_transient(enum companion c, enum di_err err, const struct file_id *id);
 /* Formats the newest editions as the value of the Companions field. */

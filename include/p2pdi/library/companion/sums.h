@@ -78,19 +78,19 @@ const char *sums_read(int dir_fd, struct sums **out);
  * Reads the unverified serial from SUMS_FILE; 0 if the file is empty, as after a crash. Errors:
  * DI_NOT_FOUND, or DI_INVALID if p2pdi did not create the file, which must then be left alone.
  */
-enum di_err sums_read_serial(int dir_fd, uint64_t *serial) DI_MUST_CHECK;
+enum di_err sums_read_serial(int dir_fd, uint64_t *serial);
 /*
  * Replaces SHA256SUMS and its signature atomically: after a crash of the process or the machine,
  * sums_read finds either the old list or the new one. Returns DI_IN_USE if another process is
  * writing a list.
  */
-enum di_err sums_write(int dir_fd, const struct sums *s) DI_MUST_CHECK;
+enum di_err sums_write(int dir_fd, const struct sums *s);
 /*
  * Writes s, trusted or not, if the library has no list or an older one by the same signer.
  * Otherwise leaves the library's list alone, and returns DI_EXISTS if it is at least as new,
  * DI_MISMATCH if it has another signer, or DI_INVALID if it is invalid (sums_read gives the
  * reason). Other errors are as for sums_write.
  */
-enum di_err sums_write_if_newer(int dir_fd, const struct sums *s) DI_MUST_CHECK;
+enum di_err sums_write_if_newer(int dir_fd, const struct sums *s);
 
 #endif

@@ -24,7 +24,7 @@ struct compressed_cache;
 struct compressed;
 
 /* max_bytes limits the cache's memory. Errors: DI_NOMEM, DI_LIMIT (cannot start a thread). */
-enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out) DI_MUST_CHECK;
+enum di_err compressed_cache_new(size_t max_bytes, struct compressed_cache **out);
 /* Entries that are still referenced stay valid until they are released. Accepts NULL. */
 void compressed_cache_free(struct compressed_cache *c);
 
@@ -45,7 +45,7 @@ struct compressed *compressed_get(struct compressed_cache *c, const struct sha25
  */
 enum di_err compressed_get_or_create(struct compressed_cache *c, const struct library_doc *doc,
                                      struct library_file *file, enum coding coding, int level,
-                                     struct compressed **out) DI_MUST_CHECK;
+                                     struct compressed **out);
 /*
  * Like compressed_get_or_create, with zstd and the peer's own dictionary, which may be NULL. Uses the
  * strongest compression that the network speed and CPU load leave time for. Without spare time, the
@@ -55,7 +55,7 @@ enum di_err compressed_get_or_create_with_dict(struct compressed_cache *c,
                                                const struct library_doc *doc,
                                                struct library_file *file,
                                                const struct compressed *dictionary,
-                                               struct compressed **out) DI_MUST_CHECK;
+                                               struct compressed **out);
 /* Returns the coding of a document that was compressed locally or found in the cache. */
 enum coding compressed_coding(const struct compressed *d);
 /* Was d compressed at a higher level than usual, because spare CPU time was available? */

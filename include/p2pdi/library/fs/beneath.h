@@ -51,9 +51,9 @@ enum file_writers {
 enum file_writers file_find_writers(int fd);
 
 /* Reads len bytes at offset, or fewer at the end of the file. Sets *got to the number read. */
-enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got) DI_MUST_CHECK;
+enum di_err file_read(int fd, uint64_t offset, void *out, size_t len, size_t *got);
 /* Writes len bytes at offset. After a failure some of them may be in the file. */
-enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len) DI_MUST_CHECK;
+enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len);
 
 /*
  * Opens a file for reading, and stores its current state in *id unless that is NULL. Returns
@@ -61,8 +61,7 @@ enum di_err file_write(int fd, uint64_t offset, const void *bytes, size_t len) D
  *
  * In the beneath_* functions, `name` may be a path into a subdirectory; no component may be a link.
  */
-enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_id *id)
-    DI_MUST_CHECK;
+enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_id *id);
 /*
  * Opens a file for reading and writing, and locks it (flock). Creates the file if necessary; an
  * existing one must be exclusively ours. A new file's mode follows the umask or the directory's
@@ -72,23 +71,22 @@ enum di_err beneath_open(int dir_fd, const char *name, int *out_fd, struct file_
  *    DI_INVALID    it is not a regular file
  *    DI_ACCESS     others may write to it
  */
-enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct file_id *id)
-    DI_MUST_CHECK;
+enum di_err beneath_open_write(int dir_fd, const char *name, int *out_fd, struct file_id *id);
 /* Gets the file's state without opening it. DI_INVALID: not a regular file. DI_LIMIT: too large. */
-enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id) DI_MUST_CHECK;
+enum di_err beneath_stat(int dir_fd, const char *name, struct file_id *id);
 /*
  * Reads a whole file. The caller frees *bytes, which is NULL after an error. Returns DI_LIMIT if
  * the file exceeds max_bytes; other errors are as for beneath_open.
  */
 enum di_err beneath_read(int dir_fd, const char *path, uint64_t max_bytes, char **bytes,
-                         struct file_id *id) DI_MUST_CHECK;
+                         struct file_id *id);
 /*
  * Writes a file in the directory work_fd, syncs it, and renames it to `name` in dir_fd, replacing
  * any existing file. Sets *id to its final state. DI_IN_USE: another process is doing the same.
  * Whatever the umask, users who may write to dir_fd can read the file.
  */
 enum di_err beneath_write_atomic(int work_fd, int dir_fd, const char *name, struct slice bytes,
-                                 struct file_id *id) DI_MUST_CHECK;
+                                 struct file_id *id);
 /*
  * Unlinks `name`, whatever its type. Returns DI_IN_USE instead if it is a locked file (flock). If
  * that cannot be determined, e.g. when out of descriptors, the file is not deleted.
@@ -104,15 +102,13 @@ enum di_err beneath_delete_unless_locked(int dir_fd, const char *name);
  * a regular file whose heading identifies it as the expected RFC (checked in listing.c). The file
  * is served only as long as it has not been replaced since that check (doc_table.c).
  */
-enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link)
-    DI_MUST_CHECK;
+enum di_err file_stat_follow_links(int dir_fd, const char *path, struct file_id *id, bool *is_link);
 /*
  * Does the path lead to a non-empty file that we may not read? It may be another user's private
  * copy, and nothing shows that it is wrong, so it is replaced only if the user names its RFC.
  */
 bool file_is_private(int dir_fd, const char *path);
 /* Like beneath_open, but follows links. Never opens a device, a FIFO or another special file. */
-enum di_err file_open_follow_links(int dir_fd, const char *path, int *out_fd, struct file_id *id)
-    DI_MUST_CHECK;
+enum di_err file_open_follow_links(int dir_fd, const char *path, int *out_fd, struct file_id *id);
 
 #endif

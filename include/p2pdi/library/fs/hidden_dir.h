@@ -16,9 +16,9 @@
  * Opens the hidden directory of the library dir_fd, creating it if necessary. Anyone who may write
  * to the library may write to it. Fails if it is a link.
  */
-enum di_err hidden_dir_open(int dir_fd, int *out_fd) DI_MUST_CHECK;
+enum di_err hidden_dir_open(int dir_fd, int *out_fd);
 /* Like hidden_dir_open, but for HIDDEN_INCOMING. */
-enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd) DI_MUST_CHECK;
+enum di_err hidden_dir_open_incoming(int dir_fd, int *out_fd);
 
 /* A mark is an empty file in one of these subdirectories. Its name identifies a text. */
 #define HIDDEN_MARKS_COMPARED "compared"     /* an update has compared it with the upstream copy */
@@ -36,18 +36,17 @@ bool hidden_dir_has_mark(int dir_fd, const char *subdir, const char *name);
  * afterwards.
  */
 enum di_err hidden_dir_replace_with_backup(int dir_fd, const char *from, const char *name,
-                                           char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+                                           char backup[HIDDEN_PATH_SIZE]);
 /*
  * Like hidden_dir_replace_with_backup, for frequently updated files. Keeps only the first backup
  * and the last three.
  */
 enum di_err hidden_dir_replace_edition(int dir_fd, const char *from, const char *name,
-                                       char backup[HIDDEN_PATH_SIZE]) DI_MUST_CHECK;
+                                       char backup[HIDDEN_PATH_SIZE]);
 /*
  * Moves the file `name` from HIDDEN_DIR to the backups, pruning them as hidden_dir_replace_edition
  * does.
  */
-enum di_err hidden_dir_archive_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE])
-    DI_MUST_CHECK;
+enum di_err hidden_dir_archive_edition(int dir_fd, const char *name, char backup[HIDDEN_PATH_SIZE]);
 
 #endif

@@ -24,7 +24,7 @@ struct bit_rot {
  * NULL. servers is the value of --rs, or NULL. DI_NOMEM.
  */
 enum di_err bit_rot_check_open(const char *state_root, const char *servers, const char *library,
-                               struct rot_check **out) DI_MUST_CHECK;
+                               struct rot_check **out);
 /* Checks a file reported by library_survey for bit rot. Fills *out if it returns true. */
 bool bit_rot_check_text(struct rot_check *r, const struct survey_entry *text, struct bit_rot *out);
 /* Like bit_rot_check_text, for a text of a library that was opened with should_rehash. */

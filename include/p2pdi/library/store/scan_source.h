@@ -25,7 +25,6 @@ struct source_entry {
  * Unrelated files, links and directories are not visited.
  */
 enum di_err library_scan_source(const char *dir,
-                                void (*visit)(void *arg, const struct source_entry *s), void *arg)
-    DI_MUST_CHECK;
+                                void (*visit)(void *arg, const struct source_entry *s), void *arg);
 
 #endif

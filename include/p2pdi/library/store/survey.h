@@ -29,7 +29,7 @@ typedef bool survey_fn(void *arg, const struct survey_entry *s);
  * the edition in use, else the user's own file. dir_fd is dir, opened. DI_CANCELLED: visit has
  * ended the survey. Other errors: as library_walk_texts.
  */
-enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg) DI_MUST_CHECK;
+enum di_err library_survey(const char *dir, int dir_fd, survey_fn *visit, void *arg);
 
 /* Saves work in a survey. Each field may be NULL. */
 struct survey_scope {
@@ -37,6 +37,6 @@ struct survey_scope {
     const char *state_dir;                       /* for companions_scan_once */
 };
 enum di_err library_survey_scope(const char *dir, int dir_fd, const struct survey_scope *scope,
-                                 survey_fn *visit, void *arg) DI_MUST_CHECK;
+                                 survey_fn *visit, void *arg);
 
 #endif

@@ -22,8 +22,7 @@ void lineage_add_all(struct lineage *l, const struct lineage *others);
 /* Returns the steps of one direction as bytes, in this machine's byte order. */
 struct slice lineage_packed(const struct lineage *l, enum lineage_direction direction);
 /* Fills an empty lineage with copies of the bytes from lineage_packed. DI_CORRUPT, DI_NOMEM. */
-enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier)
-    DI_MUST_CHECK;
+enum di_err lineage_unpack(struct lineage *l, struct slice later, struct slice earlier);
 bool lineage_is_obsolete(const struct lineage *l, uint32_t rfc);
 /* Adds the RFC's direct successors (LINEAGE_LATER), or the RFCs that it obsoletes (LINEAGE_EARLIER). */
 void lineage_list_direct(const struct lineage *l, uint32_t rfc, enum lineage_direction direction,

@@ -13,7 +13,7 @@
 struct indexer;
 
 /* Borrows the paths of the state directory and the library. */
-enum di_err indexer_new(const char *state, const char *library, struct indexer **out) DI_MUST_CHECK;
+enum di_err indexer_new(const char *state, const char *library, struct indexer **out);
 /* Stops the work, waiting no later than until_us. Returns whether it has stopped. x may be NULL. */
 bool indexer_stop_by(struct indexer *x, int64_t until_us);
 /* Stops the work and the threads. x may be NULL, as for indexer_on_change and indexer_start. */

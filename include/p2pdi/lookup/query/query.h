@@ -69,13 +69,12 @@ struct search_query {
 };
 
 /* DI_LIMIT: the text is longer than QUERY_BYTES_MAX. */
-enum di_err query_parse(struct slice typed, struct search_query *out) DI_MUST_CHECK;
+enum di_err query_parse(struct slice typed, struct search_query *out);
 /*
  * As query_parse, but searches only in that RFC, unless it is 0. The text may then name a section,
  * but the numbers and names of RFCs are ordinary terms.
  */
-enum di_err query_parse_within(struct slice typed, uint32_t rfc, struct search_query *out)
-    DI_MUST_CHECK;
+enum di_err query_parse_within(struct slice typed, uint32_t rfc, struct search_query *out);
 
 /* Returns the words of a form, folded and separated by single spaces. */
 static inline const char *query_form_words(const struct search_query *q, size_t form)

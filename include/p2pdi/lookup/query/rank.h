@@ -133,7 +133,6 @@ struct ranking {
 };
 
 /* Ranks the RFCs that these libraries hold. DI_NOMEM. */
-enum di_err rank_rfcs(const struct scores *libraries, size_t count, struct ranking *r)
-    DI_MUST_CHECK;
+enum di_err rank_rfcs(const struct scores *libraries, size_t count, struct ranking *r);
 
 #endif

@@ -22,7 +22,7 @@ struct catalog_events {
 };
 
 enum di_err catalog_new(struct peer_env *env, const struct catalog_events *events,
-                        struct catalog **out) DI_MUST_CHECK;
+                        struct catalog **out);
 void catalog_free(struct catalog *c);
 void catalog_count(struct catalog *c, struct catalog_counts *out);
 /* Are there so many entries that a full walk is slow? Lock-free. */
@@ -36,12 +36,12 @@ void catalog_drop_own(struct catalog *c, uint32_t rfc);
  * Waits until this peer holds `n` documents. Returns DI_TIMEOUT at the deadline, and DI_CANCELLED
  * if the peer is stopping.
  */
-enum di_err catalog_wait_held_count(struct catalog *c, size_t n, int64_t deadline_us) DI_MUST_CHECK;
+enum di_err catalog_wait_held_count(struct catalog *c, size_t n, int64_t deadline_us);
 /* Reports that the first scan of the library is over, so all of this peer's documents are known. */
 void catalog_on_scanned(struct catalog *c);
 bool catalog_is_scanned(const struct catalog *c);
 /* Waits until the first scan of the library is over. Returns DI_CANCELLED if the peer is stopping. */
-enum di_err catalog_wait_scanned(struct catalog *c) DI_MUST_CHECK;
+enum di_err catalog_wait_scanned(struct catalog *c);
 /* Wakes the threads in the catalog_wait_* functions. Call it after a stop was requested. */
 void catalog_wake(struct catalog *c);
 
@@ -57,14 +57,13 @@ void catalog_merge_begin(struct catalog *c, const struct addr *holder, bool full
  * dropped because the index is full.
  */
 enum di_err catalog_merge_add(struct catalog *c, const struct rfc_entry *rows, size_t count,
-                              const struct addr *holder, bool *accepted) DI_MUST_CHECK;
+                              const struct addr *holder, bool *accepted);
 void catalog_merge_end(struct catalog *c, const struct addr *holder, bool full);
 /* Thread-safe wrappers for the corresponding functions of rfc_index.h. */
-enum di_err catalog_put_full_index(struct catalog *c, const struct rfc_full_index *whole)
-    DI_MUST_CHECK;
+enum di_err catalog_put_full_index(struct catalog *c, const struct rfc_full_index *whole);
 bool catalog_has_digest(struct catalog *c, const struct sha256 *digest);
 enum di_err catalog_put_by_digest(struct catalog *c, const struct addr *holder,
-                                  const struct sha256 *digest) DI_MUST_CHECK;
+                                  const struct sha256 *digest);
 size_t catalog_packed_rows(struct catalog *c, const struct addr *holder, uint32_t first,
                            struct rfc_entry *out, size_t max);
 /* Restarts the TTL of all rows of a holder that has reported no change. */

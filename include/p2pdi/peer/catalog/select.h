@@ -82,7 +82,7 @@ enum di_err numbers_sort(struct rfc_numbers *s);
  * Copies s to `out`, then sorts it and removes duplicates. `out` must be empty. Fails with
  * DI_NOMEM.
  */
-enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out) DI_MUST_CHECK;
+enum di_err numbers_copy_sorted(const struct rfc_numbers *s, struct rfc_numbers *out);
 /* Merges sorted numbers into ranges. Writes up to `max` ranges, and returns the total count. */
 size_t numbers_ranges(const struct rfc_numbers *sorted, struct rfc_range *out, size_t max);
 /*
@@ -110,7 +110,7 @@ bool select_is_rfc_set_final(struct catalog *c, const struct get_request *reques
  * single numbers that no known peer offers.
  */
 enum di_err select_wanted(struct catalog *c, const struct get_request *request, bool known_only,
-                          struct rfc_numbers *out) DI_MUST_CHECK;
+                          struct rfc_numbers *out);
 /*
  * Adds the requested, missing documents that peers offer only in editions that the signed list does
  * not allow.
@@ -128,7 +128,7 @@ void select_missing_in_signed_list(struct catalog *c, const struct get_request *
 bool numbers_next_batch(const struct rfc_numbers *all, struct rfc_numbers *batch);
 /* Allocates an array of all offers for `rfcs`, which must be sorted. Fails with DI_NOMEM. */
 enum di_err select_offers(struct catalog *c, const struct rfc_numbers *rfcs, struct holding **out,
-                          size_t *count) DI_MUST_CHECK;
+                          size_t *count);
 
 /*
  * May a job skip a silent peer if the server's summary of its library (the Holds value) shows

@@ -10,8 +10,8 @@
 struct seeker;
 
 /* *queries must outlive the seeker. */
-enum di_err seeker_new(struct query_context *queries, struct seeker **out) DI_MUST_CHECK;
-enum di_err seeker_start(struct seeker *s) DI_MUST_CHECK;
+enum di_err seeker_new(struct query_context *queries, struct seeker **out);
+enum di_err seeker_start(struct seeker *s);
 void seeker_stop(struct seeker *s);
 void seeker_free(struct seeker *s);
 /* Wakes the seeker's thread. Call this after a stop was requested. */

@@ -18,7 +18,7 @@ struct stop {
     struct cond changed; /* wakes the threads in stop_sleep */
 };
 
-enum di_err stop_init(struct stop *s) DI_MUST_CHECK;
+enum di_err stop_init(struct stop *s);
 void stop_fini(struct stop *s);
 /* Requests the stop, and wakes waiting threads. Only the first call sets the deadline. */
 void stop_request(struct stop *s, int64_t deadline_us);
@@ -27,6 +27,6 @@ static inline bool stop_is_requested(const struct stop *s)
     return s->is_requested;
 }
 /* Sleeps until until_us. Returns DI_CANCELLED as soon as a stop is requested. */
-enum di_err stop_sleep(struct stop *s, int64_t until_us) DI_MUST_CHECK;
+enum di_err stop_sleep(struct stop *s, int64_t until_us);
 
 #endif

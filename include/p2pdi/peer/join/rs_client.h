@@ -30,7 +30,7 @@ struct rs_events {
     void *arg;
 };
 
-enum di_err rs_client_new(struct peer_env *env, struct rs_client **out) DI_MUST_CHECK;
+enum di_err rs_client_new(struct peer_env *env, struct rs_client **out);
 /* Sets the callbacks. Call this before the first rs_call. */
 void rs_client_set_events(struct rs_client *c, const struct rs_events *events);
 void rs_client_free(struct rs_client *c);
@@ -44,7 +44,7 @@ unsigned rs_client_cookie_slot(const struct rs_client *c, size_t server);
  * address tried.
  */
 enum di_err rs_call(struct rs_client *c, size_t server, struct wire_request *request,
-                    const struct call_limits *limits, struct reply *out) DI_MUST_CHECK;
+                    const struct call_limits *limits, struct reply *out);
 /*
  * Returns the server's address that responded last, or else its first address. Sets *silent if the
  * last call got no response.

@@ -27,7 +27,6 @@ struct relay_context {
  * the previous peer's fault. This is the client_env.get_relayed callback; `relay` points to a
  * struct relay_context.
  */
-enum di_err relay_download_body(void *relay, const struct relayed_body *body, struct buf *out)
-    DI_MUST_CHECK;
+enum di_err relay_download_body(void *relay, const struct relayed_body *body, struct buf *out);
 
 #endif

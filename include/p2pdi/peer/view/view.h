@@ -20,8 +20,7 @@ struct snapshot;
  * is called from any thread when a snapshot would show something new, at most once between two
  * snapshots. It must be quick, and must not call the view.
  */
-enum di_err peer_view_new(void (*on_change)(void *arg), void *arg, struct peer_view **out)
-    DI_MUST_CHECK;
+enum di_err peer_view_new(void (*on_change)(void *arg), void *arg, struct peer_view **out);
 void peer_view_free(struct peer_view *v);
 /* Updates the view. The peer's event callback must pass every event to this function. */
 void peer_view_on_event(struct peer_view *v, const struct peer_event *ev);

@@ -19,6 +19,6 @@ struct rfc_list_error {
  * Appends the list's numbers, ranges and series to `out`, as in "791,8600-8605,bcp14,". Returns
  * false at the first line whose meaning is uncertain, and describes that line in *error.
  */
-bool rfc_list_parse(struct slice text, struct buf *out, struct rfc_list_error *error) DI_MUST_CHECK;
+[[nodiscard]] bool rfc_list_parse(struct slice text, struct buf *out, struct rfc_list_error *error);
 
 #endif

@@ -71,13 +71,13 @@ struct rfc_diff_request {
  */
 enum di_err rfc_diff_make(const struct rfc_diff_request *q, const struct rfc_text *old,
                           const struct rfc_notes *notes, const struct rfc_relatives *replacers,
-                          rfc_read_fn *read, void *arg, struct rfc_diff *out) DI_MUST_CHECK;
+                          rfc_read_fn *read, void *arg, struct rfc_diff *out);
 /*
  * Appends a note if the later RFC `rfc`, whose metadata is `notes`, is obsolete or updated. Errors:
  * DI_NOMEM.
  */
 enum di_err rfc_diff_add_standing_note(struct rfc_diff *d, uint32_t rfc,
-                                       const struct rfc_notes *notes) DI_MUST_CHECK;
+                                       const struct rfc_notes *notes);
 void rfc_diff_fini(struct rfc_diff *d);
 
 /* ---- as text (diff_text.c) ------------------------------------------------------------------- */

@@ -29,7 +29,7 @@ typedef enum di_err rfc_open_fn(void *arg, uint32_t rfc, struct rfc_text **text,
  * one; other errors are DI_NOMEM, DI_CANCELLED and those of `open`.
  */
 enum di_err rfc_grammar_make(const struct rfc_text *t, const struct rfc_notes *notes,
-                             rfc_open_fn *open, void *arg, struct rfc_grammar *g) DI_MUST_CHECK;
+                             rfc_open_fn *open, void *arg, struct rfc_grammar *g);
 void rfc_grammar_fini(struct rfc_grammar *g);
 
 #endif

@@ -36,7 +36,7 @@ typedef void rfc_requirement_fn(void *arg, const struct rfc_requirement *r);
  */
 enum di_err rfc_requirements_find(const struct rfc_text *t, const struct rfc_section *within,
                                   const struct rfc_notes *notes, rfc_requirement_fn *each,
-                                  void *arg) DI_MUST_CHECK;
+                                  void *arg);
 /*
  * Appends a line of a checklist: "- [ ] 9000#10.1: An endpoint MUST ... (verified erratum 6811)".
  * The items of its list follow on indented lines.

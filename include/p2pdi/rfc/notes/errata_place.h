@@ -31,6 +31,6 @@ struct rfc_erratum_place {
  * DI_NOMEM, DI_CANCELLED.
  */
 enum di_err rfc_errata_place(const struct rfc_text *t, const struct rfc_erratum *errata,
-                             size_t count, struct rfc_erratum_place **out) DI_MUST_CHECK;
+                             size_t count, struct rfc_erratum_place **out);
 
 #endif

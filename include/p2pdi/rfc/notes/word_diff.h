@@ -28,7 +28,6 @@ uint64_t word_diff_hash_word(struct slice word);
  * number of word comparisons between the first change and the last; on return, it is the number
  * used. Errors: DI_LIMIT if more are needed, DI_NOMEM.
  */
-enum di_err word_diff_align(struct hashed_words a, struct hashed_words b, uint64_t *pairs)
-    DI_MUST_CHECK;
+enum di_err word_diff_align(struct hashed_words a, struct hashed_words b, uint64_t *pairs);
 
 #endif

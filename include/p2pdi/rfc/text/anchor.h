@@ -45,13 +45,12 @@ struct rfc_block;
  * DI_CANCELLED.
  */
 enum di_err rfc_anchors_list(const struct rfc_text *t, const struct rfc_block *blocks, size_t count,
-                             struct rfc_anchors *out) DI_MUST_CHECK;
+                             struct rfc_anchors *out);
 /*
  * Rebuilds the links of a text, adding links to its figures and tables (links.c). The text must
  * have no inserted notes. Errors: DI_NOMEM, DI_CANCELLED.
  */
-enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchors *all)
-    DI_MUST_CHECK;
+enum di_err rfc_anchors_link_figures(struct rfc_text *t, const struct rfc_anchors *all);
 /*
  * Like rfc_anchor_find_lines, for repeated lookups in one text. *all starts empty, and is filled on
  * demand.

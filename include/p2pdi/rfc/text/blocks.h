@@ -28,8 +28,7 @@ struct rfc_block {
  * Divides a text into blocks, so that every non-empty line is in exactly one. The caller frees
  * *out. Errors: DI_NOMEM, DI_CANCELLED.
  */
-enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, size_t *count)
-    DI_MUST_CHECK;
+enum di_err rfc_blocks_find(const struct rfc_text *t, struct rfc_block **out, size_t *count);
 /* Returns the indentation of ordinary paragraphs. */
 unsigned rfc_blocks_margin(const struct rfc_block *blocks, size_t count);
 

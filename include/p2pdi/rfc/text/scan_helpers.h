@@ -8,14 +8,14 @@
 
 #include "p2pdi/rfc/text/lines.h"
 
-enum di_err pages_find(struct rfc_text *t) DI_MUST_CHECK;
+enum di_err pages_find(struct rfc_text *t);
 /* Removes page footers and headers, and limits runs of empty lines to two. */
 void pages_remove_breaks(struct rfc_text *t);
-enum di_err sections_find(struct rfc_text *t) DI_MUST_CHECK;
+enum di_err sections_find(struct rfc_text *t);
 /* Classifies each line as body, abstract, references and so on (rfc_line.part). */
 void regions_mark(struct rfc_text *t);
-enum di_err references_find(struct rfc_text *t) DI_MUST_CHECK;
-enum di_err links_find(struct rfc_text *t) DI_MUST_CHECK;
+enum di_err references_find(struct rfc_text *t);
+enum di_err links_find(struct rfc_text *t);
 
 static inline bool is_upper(char c)
 {

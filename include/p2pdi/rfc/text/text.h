@@ -139,18 +139,18 @@ struct rfc_text {
  * Parses the untrusted bytes of a file: UTF-8 or Windows-1252, with LF or CRLF line ends. The
  * bytes are copied. Errors: DI_NOMEM.
  */
-enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+enum di_err rfc_text_new(uint32_t rfc, struct slice bytes, struct rfc_text **out);
 /*
  * Like rfc_text_new, but may return DI_CANCELLED. `cancel` is stored in the result, and is also
  * polled later when finding blocks, placing errata and rendering the web page.
  */
 enum di_err rfc_text_new_cancellable(uint32_t rfc, struct slice bytes, struct rfc_cancel cancel,
-                                     struct rfc_text **out) DI_MUST_CHECK;
+                                     struct rfc_text **out);
 /*
  * Splits a file into lines and removes page breaks, but does not find pages, sections or links.
  * Errors: DI_NOMEM.
  */
-enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out) DI_MUST_CHECK;
+enum di_err rfc_text_new_lines(struct slice bytes, struct rfc_text **out);
 void rfc_text_free(struct rfc_text *t);
 
 #define RFC_CANCEL_STEPS 1024

@@ -23,8 +23,7 @@ struct record_store;
  * Opens or creates the SQLite file at `path`. A corrupt file is rejected, never emptied; `why` then
  * contains a shell command that moves the file aside.
  */
-enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE])
-    DI_MUST_CHECK;
+enum di_err record_store_open(const char *path, struct record_store **out, char why[DI_WHY_SIZE]);
 
 /*
  * Calls `visit` for each record, in ascending order of peer id. Call this function before the first
@@ -38,7 +37,7 @@ enum di_err record_store_open(const char *path, struct record_store **out, char 
  */
 enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t keep_max,
                               enum di_err (*visit)(void *arg, const struct stored_record *r),
-                              void *arg) DI_MUST_CHECK;
+                              void *arg);
 /*
  * Queues copies of the records (at least one) and returns. The records are stored or deleted
  * atomically. The writer thread then calls on_durable(arg, err), unless it is NULL. After DI_NOMEM
@@ -46,21 +45,19 @@ enum di_err record_store_load(struct record_store *s, int64_t wall_s, size_t kee
  */
 enum di_err record_store_put(struct record_store *s, const struct stored_record *records,
                              size_t count, int64_t wall_s,
-                             void (*on_durable)(void *arg, enum di_err err), void *arg)
-    DI_MUST_CHECK;
+                             void (*on_durable)(void *arg, enum di_err err), void *arg);
 /*
  * Restarts the TTL of the cookie's record at wall_s, after KEEP-ALIVE or PQUERY. Only the newest
  * renewal of a cookie is written, up to a second later. DI_LIMIT: the queue or the memory is full,
  * so the renewal is lost.
  */
-enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s)
-    DI_MUST_CHECK;
+enum di_err record_store_renew(struct record_store *s, const struct sha256 *cookie, int64_t wall_s);
 /*
  * Works like record_store_renew, but writes the renewal up to an hour later, or when the store
  * closes. The disk may sleep meanwhile.
  */
 enum di_err record_store_renew_later(struct record_store *s, const struct sha256 *cookie,
-                                     int64_t wall_s) DI_MUST_CHECK;
+                                     int64_t wall_s);
 /* Returns the size of the database and its log on the disk, for the dashboard. */
 uint64_t record_store_size_bytes(struct record_store *s);
 /* Commits the queued changes and calls their callbacks. Then closes and frees the store. */

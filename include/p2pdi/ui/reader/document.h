@@ -20,21 +20,19 @@ struct document {
 };
 
 /* Creates a document from a copy of `bytes`, which may be untrusted. May fail with DI_NOMEM. */
-enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct document **out)
-    DI_MUST_CHECK;
+enum di_err document_new(uint32_t rfc, const char *bytes, size_t len, struct document **out);
 /* Creates a document from generated lines. `styles` has one byte per line. Empties both buffers. */
 enum di_err document_new_styled(uint32_t rfc, struct buf *text, struct buf *styles,
-                                struct document **out) DI_MUST_CHECK;
+                                struct document **out);
 /* Like document_new_styled, for a page that belongs to no RFC. `title` must be static. */
 enum di_err document_new_page(const char *title, struct buf *text, struct buf *styles,
-                              struct document **out) DI_MUST_CHECK;
+                              struct document **out);
 /*
  * Takes ownership of the notes, and inserts them into the text: all errata, or only the verified
  * ones. If the notes have no year, the year and status are read from the first page. May fail with
  * DI_NOMEM.
  */
-enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata)
-    DI_MUST_CHECK;
+enum di_err document_annotate(struct document *d, struct rfc_notes *notes, bool all_errata);
 void document_free(struct document *d);
 
 #endif

@@ -20,7 +20,7 @@ bool flow_is_needed(int cells);
  * Reflows `original` into an empty flow. May fail with DI_NOMEM. Always call flow_fini, and do so
  * before the original is freed.
  */
-enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells) DI_MUST_CHECK;
+enum di_err flow_init(struct flow *f, const struct rfc_text *original, int cells);
 void flow_fini(struct flow *f);
 
 /*

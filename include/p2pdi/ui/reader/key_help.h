@@ -21,6 +21,6 @@ struct help_request {
  * Creates a help page that explains a pane's states and columns, and lists the keys that work in
  * the view, the main ones first. May fail with DI_NOMEM.
  */
-enum di_err help_new(const struct help_request *request, struct document **out) DI_MUST_CHECK;
+enum di_err help_new(const struct help_request *request, struct document **out);
 
 #endif

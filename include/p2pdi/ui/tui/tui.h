@@ -163,6 +163,6 @@ struct tui_config {
  * reason, and nothing was written to the terminal. The caller must have blocked SIGWINCH, SIGCONT
  * and SIGTSTP in every thread.
  */
-enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err tui_run(const struct tui_config *cfg, char why[DI_WHY_SIZE]);
 
 #endif

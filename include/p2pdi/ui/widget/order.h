@@ -18,6 +18,6 @@ struct row_criteria {
  * set.
  */
 enum di_err order_rows(const struct row_criteria *o, const struct table_type *type,
-                       const struct rows *from, uint32_t **rows, size_t *count) DI_MUST_CHECK;
+                       const struct rows *from, uint32_t **rows, size_t *count);
 
 #endif

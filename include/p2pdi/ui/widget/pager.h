@@ -9,6 +9,6 @@
  * start at `line`. Call terminal_release first. Returns DI_IO if no pager could be run.
  */
 enum di_err pager_run(const struct rfc_text *t, size_t line, bool (*should_stop)(void *arg),
-                      void *arg) DI_MUST_CHECK;
+                      void *arg);
 
 #endif

@@ -37,7 +37,7 @@ bool terminal_is_in_background(int fd);
  * Takes over the terminal. Sets `why` as terminal_is_usable does. Returns DI_INVALID if it is
  * unusable.
  */
-enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]) DI_MUST_CHECK;
+enum di_err terminal_start(int in_fd, int out_fd, char why[DI_WHY_SIZE]);
 void terminal_end(void);
 /* Release the terminal to a shell or pager, and reacquire it (unless in the background). */
 void terminal_release(void);

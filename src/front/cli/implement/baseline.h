@@ -27,7 +27,7 @@ bool baseline_has_header(const char *text);
  * Parses the text and takes ownership of it. On DI_INVALID, *line is the number of the malformed
  * line, counted from 1. Call baseline_fini even on failure.
  */
-enum di_err baseline_init(struct baseline *b, char *text, size_t *line) DI_MUST_CHECK;
+enum di_err baseline_init(struct baseline *b, char *text, size_t *line);
 void baseline_fini(struct baseline *b);
 /* Returns the hash of the line that contains `offset`, ignoring white space. */
 uint32_t baseline_hash_line(const char *text, size_t offset);

@@ -33,13 +33,13 @@ void check_summary_describe(struct check_summary *s, struct lookup *lookup)
     for (struct summary_row *r = s->rows; r < s->rows + s->row_count; r++) {
         struct lookup_rfc doc = {.rfc = r->rfc};
 
-        (void)!lookup_open(lookup, LOOKUP_STANDING, &doc);
+        (void)lookup_open(lookup, LOOKUP_STANDING, &doc);
         r->successors = doc.notes.current_replacements;
         lookup_close(&doc);
     }
     for (const struct summary_row *r = s->rows; r < s->rows + s->row_count; r++)
-        (void)!lookup_open(lookup, LOOKUP_INFO | LOOKUP_ANNOUNCE,
-                           &(struct lookup_rfc){.rfc = titled_rfc(r)});
+        (void)lookup_open(lookup, LOOKUP_INFO | LOOKUP_ANNOUNCE,
+                          &(struct lookup_rfc){.rfc = titled_rfc(r)});
     for (struct summary_row *r = s->rows; r < s->rows + s->row_count; r++)
         (void)lookup_title(lookup, titled_rfc(r), true, r->title);
 }

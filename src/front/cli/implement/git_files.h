@@ -16,7 +16,7 @@ bool git_is_checkout(const char *dir, bool search_parents);
  * Fills `out`, which must be zeroed. Returns DI_NOT_FOUND if git is not installed, and another
  * error if git fails. A signal interrupts the wait. Call git_files_fini even on failure.
  */
-enum di_err git_files_query(const char *dir, struct git_files *out) DI_MUST_CHECK;
+enum di_err git_files_query(const char *dir, struct git_files *out);
 void git_files_fini(struct git_files *g);
 /* Does git ignore this file, or this entire directory? A directory's path must end with "/". */
 bool git_ignores(const struct git_files *g, const char *path);

@@ -15,8 +15,7 @@ struct sorted_lines {
  * Splits the text at each `delimiter`, and sorts the lines. Takes ownership of the text, even on
  * failure. text[len] must be NUL.
  */
-enum di_err sorted_lines_init(struct sorted_lines *l, char *text, size_t len, char delimiter)
-    DI_MUST_CHECK;
+enum di_err sorted_lines_init(struct sorted_lines *l, char *text, size_t len, char delimiter);
 void sorted_lines_fini(struct sorted_lines *l);
 /*
  * Returns the index of the first line that is not less than `prefix`, or l->count if there is none.

@@ -20,7 +20,7 @@ struct source_file_counts {
  * the walk continues, and the result is CLI_EXIT_OPEN. A signal stops the walk.
  */
 enum cli_exit source_files_read(const struct cmd_context *context, struct events *e,
-                                source_file_fn *visit, void *arg, struct source_file_counts *counts)
-    DI_MUST_CHECK;
+                                source_file_fn *visit, void *arg,
+                                struct source_file_counts *counts);
 
 #endif

@@ -9,6 +9,6 @@
  * have been inserted into doc's text.
  */
 enum cli_exit checklist_print(struct lookup_session *session, const struct lookup_rfc *doc,
-                              const struct rfc_section *s) DI_MUST_CHECK;
+                              const struct rfc_section *s);
 
 #endif

@@ -137,8 +137,8 @@ static void save_status(const struct mirror_report *r, const char *sentence,
                         char saved[MIRROR_SENTENCE_SIZE])
 {
     if (strcmp(sentence, saved) != 0)
-        (void)!state_file_save(r->own_peer->state.path,
-                               r->is_mirror ? MIRROR_STATE_FILE : QUEUE_STATE_FILE, sentence);
+        (void)state_file_save(r->own_peer->state.path,
+                              r->is_mirror ? MIRROR_STATE_FILE : QUEUE_STATE_FILE, sentence);
     (void)snprintf(saved, MIRROR_SENTENCE_SIZE, "%s", sentence);
 }
 
