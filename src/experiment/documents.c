@@ -6,6 +6,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/random.h"
+#include "p2pdi/common/base/text_file.h"
 #include "p2pdi/library/store/library.h"
 
 #include <errno.h>
@@ -17,24 +18,6 @@
 #include <unistd.h>
 
 #define DIR_SHOWN_MAX 60 /* the report shows only this many trailing bytes of a directory's name */
-
-/* Reads a whole file. The caller must free `out`, even on failure. */
-static enum di_err read_file(const char *path, struct buf *out)
-{
-    FILE *f = fopen(path, "re");
-    char *room = NULL;
-
-    buf_init(out, DOCUMENT_BYTES_MAX);
-    if (f == NULL)
-        return di_err_from_errno(errno);
-    while (!feof(f) && !ferror(f) && (room = buf_reserve(out, 65536)) != NULL)
-        buf_commit(out, fread(room, 1, 65536, f));
-
-    enum di_err err = ferror(f) ? di_err_from_errno(errno) : buf_status(out);
-
-    fclose(f);
-    return err;
-}
 
 /* Creates a file. Returns DI_EXISTS if the path already exists. */
 static enum di_err write_file(const char *path, const void *bytes, size_t len)
@@ -51,12 +34,13 @@ static enum di_err write_file(const char *path, const void *bytes, size_t len)
 
 static enum di_err copy_file(const char *from, const char *to)
 {
-    struct buf b;
-    enum di_err err = read_file(from, &b);
+    char *bytes = NULL;
+    size_t size = 0;
+    enum di_err err = text_file_read_bytes(from, DOCUMENT_BYTES_MAX, &bytes, &size);
 
     if (err == DI_OK)
-        err = write_file(to, buf_bytes(&b), b.len);
-    buf_fini(&b);
+        err = write_file(to, bytes, size);
+    free(bytes);
     return err;
 }
 
@@ -67,14 +51,15 @@ static void document_path(char path[4200], const char *dir, uint32_t number)
 
 static enum di_err hash_document(const char *path, struct experiment_document *doc)
 {
-    struct buf b;
-    enum di_err err = read_file(path, &b);
+    char *bytes = NULL;
+    size_t size = 0;
+    enum di_err err = text_file_read_bytes(path, DOCUMENT_BYTES_MAX, &bytes, &size);
 
     if (err == DI_OK) {
-        doc->bytes = b.len;
-        sha256_of(buf_bytes(&b), b.len, &doc->sha256);
+        doc->bytes = size;
+        sha256_of(bytes, size, &doc->sha256);
     }
-    buf_fini(&b);
+    free(bytes);
     return err;
 }
 
@@ -328,10 +313,18 @@ void documents_close(struct documents *d)
 
 enum di_err documents_read(const struct documents *d, size_t index, struct buf *out)
 {
-    char path[4200];
+    char path[4200], *bytes = NULL;
+    size_t size = 0;
 
     document_path(path, d->dir, d->list[index].number);
-    return read_file(path, out);
+    buf_init(out, DOCUMENT_BYTES_MAX);
+
+    const enum di_err err = text_file_read_bytes(path, DOCUMENT_BYTES_MAX, &bytes, &size);
+
+    if (err == DI_OK)
+        buf_append(out, bytes, size);
+    free(bytes);
+    return err == DI_OK ? buf_status(out) : err;
 }
 
 bool documents_file_exists(const struct documents *d, size_t index)

@@ -3,6 +3,7 @@
  * words, pages of 58 lines. Uses only integer arithmetic, so that the output is identical on every
  * machine. Pure.
  */
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/random.h"
 #include "p2pdi/experiment/experiment.h"
@@ -66,7 +67,7 @@ static const char *const words[] = {
  * Draws a random element of an array. Use it only once in a statement: compilers evaluate arguments in
  * different orders, and would generate different documents.
  */
-#define PICK(p, list) (list)[prng_below((p), sizeof(list) / sizeof((list)[0]))]
+#define PICK(p, list) (list)[prng_below((p), ARRAY_COUNT(list))]
 
 struct generator {
     struct prng prng;
@@ -182,8 +183,8 @@ static void write_paragraph(struct generator *d)
     size_t used = 2, left = 0;
 
     for (uint64_t count = 20 + prng_below(&d->prng, 100); count > 0; count--) {
-        uint64_t a = prng_below(&d->prng, sizeof(words) / sizeof(words[0]));
-        uint64_t b = prng_below(&d->prng, sizeof(words) / sizeof(words[0]));
+        uint64_t a = prng_below(&d->prng, ARRAY_COUNT(words));
+        uint64_t b = prng_below(&d->prng, ARRAY_COUNT(words));
         const char *word = words[DI_MIN(a, b)];
         bool begins = left == 0;
 

@@ -2,6 +2,7 @@
 #include "lookup_impl.h"
 #include "unsearched.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 
@@ -457,7 +458,7 @@ static const struct part_step {
     {LOOKUP_DIFF, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_NOTES, add_diff, add_diff},
     {LOOKUP_GRAMMAR, LOOKUP_NOTES, add_grammar, add_grammar},
 };
-#define STEP_COUNT (sizeof steps / sizeof steps[0])
+#define STEP_COUNT ARRAY_COUNT(steps)
 
 /* Implements LOOKUP_ANNOUNCE. `parts` must include their dependencies. */
 static enum di_err announce_parts(struct lookup *c, unsigned parts, uint32_t rfc)

@@ -2,6 +2,7 @@
 #include "internal.h"
 #include "snapshot.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/server/tunnel.h"
 
 #include <stdio.h>
@@ -35,7 +36,7 @@ static void on_http(struct service_request *q)
     if (is_library_request)
         rs_redirect_to_library(q);
     else
-        service_serve_http_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
+        service_serve_http_path(q, lists, ARRAY_COUNT(lists), &local);
 }
 
 static void map_error_to_fault(struct wire_fault *fault, enum di_err err)

@@ -2,6 +2,7 @@
 #include "markup.h"
 #include "pages.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/html/site.h"
 
 #include <stdio.h>
@@ -68,7 +69,7 @@ static const char *change_label(const char *type)
     static const char *const labels[][2] = {
         {"came", "added"}, {"went", "removed"}, {"level", "changed level"}};
 
-    for (size_t i = 0; i < sizeof labels / sizeof labels[0]; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(labels); i++)
         if (strcmp(type, labels[i][0]) == 0)
             return labels[i][1];
     return type;

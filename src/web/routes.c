@@ -7,6 +7,7 @@
 #include "markup.h"
 #include "pages.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
@@ -338,7 +339,7 @@ bool route_find(struct slice path, struct slice query, struct page_request *v,
 {
     *v = (struct page_request){.search.limit = SEARCH_LIMIT_DEFAULT};
     fault->status = 0;
-    for (size_t i = 0; i < sizeof routes / sizeof routes[0] && v->route == NULL; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(routes) && v->route == NULL; i++)
         if (route_matches(&routes[i], path, &v->rfc))
             v->route = &routes[i];
     if (v->route == NULL)

@@ -1,6 +1,7 @@
 /* Builds the tooltips for links to other RFCs. Runs on the threads of web.c. */
 #include "tooltips.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/peer/catalog/catalog.h"
 
 #include <stdio.h>
@@ -36,7 +37,7 @@ void tooltips_init(struct tooltips *c, const struct render_context *source,
     static const int lists[] = {INFO_OBSOLETED_BY, INFO_UPDATED_BY, INFO_OBSOLETES, INFO_UPDATES};
 
     *c = (struct tooltips){0};
-    for (size_t k = 0; k < sizeof(lists) / sizeof(lists[0]); k++)
+    for (size_t k = 0; k < ARRAY_COUNT(lists); k++)
         for (size_t i = 0; i < info->related_rfcs[lists[k]].count; i++)
             add_rfc(c, info->related_rfcs[lists[k]].numbers[i]);
     for (size_t i = 0; t != NULL && i < t->link_count; i++)

@@ -1,6 +1,8 @@
 /* Error messages, and the mapping from errno to di_err. Any thread. */
 #include "p2pdi/common/base/err.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <errno.h>
 #include <stddef.h>
 
@@ -13,7 +15,7 @@ const char *di_err_text(enum di_err err)
     };
     size_t i = (size_t)err;
 
-    return i < sizeof(text) / sizeof(text[0]) ? text[i] : "unknown error";
+    return i < ARRAY_COUNT(text) ? text[i] : "unknown error";
 }
 
 enum di_err di_err_from_errno(int errnum)

@@ -1,11 +1,31 @@
 /* Handles slices, and parses and formats numbers, sizes and durations. Pure. */
 #include "p2pdi/common/base/text.h"
 
+#include "p2pdi/common/base/array.h"
+
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 /* the longest duration that fits a table column */
 #define DURATION_MAX_US (INT64_C(9999) * 3600 * 1000000)
+
+const char *text_base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+bool text_append(char *out, size_t size, const char *format, ...)
+{
+    const size_t len = strlen(out);
+    va_list args;
+
+    va_start(args, format);
+    const int added = vsnprintf(out + len, size - len, format, args);
+    va_end(args);
+    return added >= 0 && (size_t)added < size - len;
+}
 
 struct slice slice_of(const char *str)
 {
@@ -118,7 +138,7 @@ static bool parse_unit(struct slice s, unsigned *bits)
     if (time.p != NULL && !slice_equal_nocase(time, SLICE("s")) &&
         !slice_equal_nocase(time, SLICE("sec")))
         return false;
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(units); i++) {
         *bits = units[i].bits;
         if (slice_equal_nocase(s, slice_of(units[i].name)) &&
             (!units[i].is_case_sensitive || s.p[0] == units[i].name[0]))

@@ -1,4 +1,5 @@
 /* RFC 3339 and HTTP dates, in UTC with one-second resolution. Any thread. */
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text.h"
 
 #include "p2pdi/common/base/minmax.h"
@@ -80,7 +81,7 @@ bool text_parse_http_date(struct slice s, int64_t now_s, int64_t *out_s)
     if (s.n == 0) /* most requests have no date, and strptime is slow */
         return false;
     (void)text_sanitise(text, sizeof text, s);
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(formats); i++) {
         struct tm t = {0};
         const char *end = strptime(text, formats[i], &t);
         const int day = t.tm_mday;

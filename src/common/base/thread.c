@@ -4,6 +4,7 @@
  */
 #include "p2pdi/common/base/thread.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/system/system.h"
 
 #include <errno.h>
@@ -69,7 +70,7 @@ enum di_err thread_start(struct thread *t, const char *name, void (*run)(void *a
      * Leave fault signals unblocked; if blocked, they would kill the program without calling our
      * handler.
      */
-    for (size_t i = 0; i < sizeof(fault_signals) / sizeof(fault_signals[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(fault_signals); i++)
         sigdelset(&all, fault_signals[i]);
     abort_on_error(pthread_sigmask(SIG_SETMASK, &all, &before));
     abort_on_error(pthread_attr_init(&attr));

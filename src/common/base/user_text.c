@@ -1,6 +1,8 @@
 /* Parses characters and words in user input. Pure. */
 #include "p2pdi/common/base/user_text.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <string.h>
 #include <utf8proc.h>
 
@@ -23,7 +25,7 @@ static char to_ascii(uint32_t cp)
 
     if (cp >= 0xff01 && cp <= 0xff5e) /* full-width forms of ASCII */
         return (char)(cp - 0xff01 + '!');
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(kinds); i++)
         if (cp >= kinds[i].first && cp <= kinds[i].last)
             return kinds[i].ascii;
     return OTHER;
@@ -177,7 +179,7 @@ static size_t write_unaccented(struct slice c, uint32_t cp, char *out)
 
     if (letter != '\0' && letter != ' ')
         plain = (struct slice){&letter, 1};
-    for (size_t i = 0; cp >= 0x80 && i < sizeof(spellings) / sizeof(spellings[0]); i++)
+    for (size_t i = 0; cp >= 0x80 && i < ARRAY_COUNT(spellings); i++)
         if (cp >= spellings[i].first && cp <= spellings[i].last)
             plain = slice_of(spellings[i].ascii);
     memcpy(out, plain.p, plain.n);

@@ -40,8 +40,7 @@ static enum di_err wait_for_limit(const struct net_stream *s, int64_t *deadline_
 
     if (s->resume_at_us <= now_us)
         return DI_OK;
-    if (*deadline_us < INT64_MAX - (s->resume_at_us - now_us))
-        *deadline_us += s->resume_at_us - now_us;
+    *deadline_us = clock_add_us(*deadline_us, s->resume_at_us - now_us);
 
     enum di_err err = wait_for(s, -1, 0, s->resume_at_us);
 

@@ -1,6 +1,7 @@
 /* Prepares messages for --trace and for the dashboards, without their secrets. Any thread. */
 #include "p2pdi/common/service/service.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/stats/snapshot.h"
 
@@ -24,7 +25,7 @@ static size_t find_secret_value(struct slice line, size_t at)
     /* A reverse proxy passes on the Authorization field of a browser. */
     const struct slice names[] = {SLICE("cookie"), SLICE("authorization")};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (line.n - at < names[i].n || strncasecmp(line.p + at, names[i].p, names[i].n) != 0)
             continue;
         const size_t colon = skip_blanks(line, at + names[i].n);

@@ -1,6 +1,8 @@
 /* Syncs files, and measures disk usage. Any thread. */
 #include "p2pdi/common/state/disk.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <errno.h>
 #include <ftw.h>
 #include <limits.h>
@@ -17,7 +19,7 @@ static bool is_errno_unsupported(void)
 {
     static const int unsupported[] = {EINVAL, EBADF,      EPERM,   EACCES,
                                       ENOSYS, EOPNOTSUPP, ENOTSUP, ENOTTY};
-    for (size_t i = 0; i < sizeof unsupported / sizeof unsupported[0]; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(unsupported); i++)
         if (errno == unsupported[i])
             return true;
     return false;

@@ -12,6 +12,8 @@
  */
 #include "p2pdi/common/system/host.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <crt_externs.h>
 #include <errno.h>
 #include <limits.h>
@@ -42,7 +44,7 @@ enum disk_kind disk_kind(int fd, const char **name)
         *name = "unknown";
     if (fstatfs(fd, &fs) != 0)
         return DISK_FOREIGN;
-    for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(disks); i++) {
         if (strcmp(disks[i].type, fs.f_fstypename) != 0)
             continue;
         if (name != NULL)

@@ -60,10 +60,11 @@ bool wire_holds_has_rfc(const struct wire_holds_cursor *h, uint32_t rfc)
 void wire_holds_append_bitmap(const uint32_t *held, size_t count, char items[WIRE_HOLDS_MAX])
 {
     const uint32_t first = held[0];
-    size_t len = strlen(items), next = 0;
+    size_t next = 0;
 
-    len += (size_t)snprintf(items + len, WIRE_HOLDS_MAX - len, "%s" BITMAP_WORD " %" PRIu32 " ",
-                            len > 0 ? ", " : "", first);
+    text_append(items, WIRE_HOLDS_MAX, "%s" BITMAP_WORD " %" PRIu32 " ",
+                items[0] != '\0' ? ", " : "", first);
+    size_t len = strlen(items);
     for (size_t digit = 0; digit < BITMAP_DIGITS_MAX && next < count; digit++) {
         unsigned bits = 0;
 

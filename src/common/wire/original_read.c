@@ -319,8 +319,7 @@ static enum wire_parse_status run_instruction(struct pickle_reader *r,
 static enum wire_parse_status read_pickle(struct slice data, wire_pickle_fn *visit, void *arg,
                                           size_t *len)
 {
-    const struct pickle_instruction *end =
-        instructions + sizeof(instructions) / sizeof(instructions[0]);
+    const struct pickle_instruction *end = instructions + ARRAY_COUNT(instructions);
     struct pickle_reader r = {.rest = data, .visit = visit, .arg = arg};
     enum wire_parse_status v = WIRE_COMPLETE;
     struct slice op;

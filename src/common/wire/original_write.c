@@ -3,6 +3,8 @@
  */
 #include "p2pdi/common/wire/line.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <string.h>
 #include <time.h>
 
@@ -41,7 +43,7 @@ void wire_line_tabify_register(struct buf *request)
 {
     static const char *const fields[] = {"\nHost: ", "\nOS: ", "\nUser-Agent: ", "\nNonce: "};
 
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]) && request->len > 0; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(fields) && request->len > 0; i++) {
         const size_t len = strlen(fields[i]);
         char *at = memmem(request->data + request->start, request->len, fields[i], len);
         if (at != NULL)

@@ -1,6 +1,7 @@
 /* Writes the experiment's report, and the demo's closing text, for an 80-column terminal. Pure. */
 #include "page.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/experiment/report/report.h"
 
 /* Writes the result. It comes last in the report, so that it stays visible on a terminal. */
@@ -118,6 +119,6 @@ void report_demo_summary(struct buf *out, const struct experiment *e, const char
     page_fini(&p);
     buf_append_str(out,
                    "\nWhat to try next (run each of the last three in a separate terminal):\n");
-    for (size_t i = 0; i < sizeof(next) / sizeof(next[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(next); i++)
         buf_printf(out, "  %s %-22s  %s\n", program, next[i].arguments, next[i].description);
 }

@@ -124,7 +124,7 @@ static int64_t unit_us(struct slice name)
 
     if (name.n > 3 && text_lower(name.p[name.n - 1]) == 's')
         name.n--;
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(units); i++)
         if (user_text_equals(name, units[i].name))
             return units[i].us;
     return 0;
@@ -202,7 +202,7 @@ static bool find_verb(struct slice word, enum batch_verb *out)
                    {"keep-alive", BATCH_KEEPALIVE},
                    {"unregister", BATCH_LEAVE}};
 
-    for (size_t i = 0; i < sizeof(aliases) / sizeof(aliases[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(aliases); i++) {
         if (user_text_equals(word, aliases[i].word)) {
             *out = aliases[i].verb;
             return true;

@@ -130,7 +130,7 @@ enum input_event input_line(struct input *in, struct slice *line)
 
 enum input_event input_line_timeout(struct input *in, int64_t us, struct slice *line)
 {
-    return next_line(in, clock_mono_us() + us, line);
+    return next_line(in, clock_add_us(clock_mono_us(), us), line);
 }
 
 static bool is_dev_null(void)
@@ -154,8 +154,7 @@ enum input_event input_wait_end(struct input *in)
 
 enum input_event input_sleep(int64_t us)
 {
-    int64_t now_us = clock_mono_us();
-    return wait_readable(false, now_us + DI_MIN(us, INT64_MAX - 1 - now_us));
+    return wait_readable(false, clock_add_us(clock_mono_us(), us));
 }
 
 bool input_confirm(bool by_default)

@@ -73,24 +73,19 @@ void reader_fetch_on_event(struct reader_fetch *f, const struct peer_event *ev)
 /* Copies of an RFC in formats other than text. */
 struct other_formats {
     uint32_t rfc;
-    size_t len;
     char list[1024]; /* one line per copy */
 };
 
 static void add_other_format(struct other_formats *c, const char *format, const struct addr *holder)
 {
     char name[ADDR_TEXT_SIZE];
-    char *to = c->list + c->len;
-    size_t room = sizeof(c->list) - c->len;
 
     if (holder == NULL) {
-        c->len += (size_t)snprintf(to, room, "\n  %s, in your own library", format);
+        text_append(c->list, sizeof(c->list), "\n  %s, in your own library", format);
     } else {
         addr_format(holder, name);
-        c->len += (size_t)snprintf(to, room, "\n  http://%s/rfc/%u.%s", name, c->rfc, format);
+        text_append(c->list, sizeof(c->list), "\n  http://%s/rfc/%u.%s", name, c->rfc, format);
     }
-    if (c->len >= sizeof(c->list))
-        c->len = sizeof(c->list) - 1;
 }
 
 static bool visit_local_entry(void *arg, const struct rfc_entry *e)
@@ -148,9 +143,10 @@ static void explain_result_locked(struct fetch_slot *t, const struct peer_result
         snprintf(why, size, "This RFC could not be downloaded.");
     } else {
         const char *no_peers = t->status.tried_count == 0 ? " No other peers are active." : "";
-        const char *heading = c->len > 0 ? "\n\n"
-                                           "You can open these formats in a browser or viewer:"
-                                         : "";
+        const char *heading = c->list[0] != '\0'
+                                  ? "\n\n"
+                                    "You can open these formats in a browser or viewer:"
+                                  : "";
 
         snprintf(why, size, "No peer has this RFC as plain text.%s%s%s", no_peers, heading,
                  c->list);

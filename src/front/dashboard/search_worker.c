@@ -11,6 +11,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define HITS_MAX 50
 /* Minimum interval between two lookups of years and statuses. */
@@ -167,12 +168,12 @@ static void format_search_note(const struct lookup_gaps *gaps, struct tui_search
 /* Copies the warnings that fit, except the one about an old index, which the note covers. */
 static void format_search_warnings(const struct lookup_gaps *gaps, struct tui_search_status *f)
 {
-    size_t n = 0;
-    for (size_t i = 0; i < gaps->warning_count && n + LOOKUP_SENTENCE_SIZE < sizeof f->warnings;
+    f->warnings[0] = '\0';
+    for (size_t i = 0;
+         i < gaps->warning_count && strlen(f->warnings) + LOOKUP_SENTENCE_SIZE < sizeof f->warnings;
          i++)
         if (gaps->old_index_date[0] == '\0' || i != gaps->old_index_warning_at)
-            n += (size_t)snprintf(f->warnings + n, sizeof f->warnings - n, "%s\n",
-                                  gaps->warnings[i]);
+            text_append(f->warnings, sizeof f->warnings, "%s\n", gaps->warnings[i]);
 }
 
 /*

@@ -10,6 +10,7 @@
  */
 #include "p2pdi/front/dashboard/snapshot_codec.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/library/store/library.h"
 
@@ -84,7 +85,7 @@ static const struct field_limit {
         SNAP_REQUEST_MAP(X)
 #undef X
 };
-#define LIMIT_COUNT (sizeof(limits) / sizeof(limits[0]))
+#define LIMIT_COUNT ARRAY_COUNT(limits)
 
 /* FNV-1a, applied to integers instead of bytes. */
 static void hash_mix(uint32_t *hash, uint64_t n)

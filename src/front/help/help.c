@@ -3,6 +3,7 @@
 
 #include "manual_text.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/front/batch/batch.h"
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/options/config.h"
@@ -23,7 +24,7 @@ static const struct command_group {
     {COMMAND_DEMO, "Share"},      {COMMAND_SEARCH, "Read"},  {COMMAND_CHECK, "Develop"},
     {COMMAND_UPDATE, "Download"}, {COMMAND_PEERS, "Manage"}, {COMMAND_EXPERIMENT, "Teach"},
 };
-#define COMMAND_GROUP_COUNT (sizeof(command_groups) / sizeof(command_groups[0]))
+#define COMMAND_GROUP_COUNT ARRAY_COUNT(command_groups)
 
 static void list_command_group(struct buf *out, const struct command_group *t)
 {

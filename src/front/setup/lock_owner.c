@@ -4,6 +4,7 @@
  */
 #include "p2pdi/front/setup/lock_owner.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/common/net/local.h"
 #include "p2pdi/common/state/dir_lock.h"
@@ -42,7 +43,7 @@ static void find_terminal_name(dev_t device, char out[TERMINAL_SIZE])
 {
     static const char *const patterns[] = {"/dev/pts/*", "/dev/tty?*", "/dev/console"};
 
-    for (size_t i = 0; i < sizeof patterns / sizeof patterns[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(patterns); i++) {
         glob_t found = {0};
         struct stat st;
 

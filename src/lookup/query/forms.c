@@ -4,6 +4,7 @@
  */
 #include "p2pdi/lookup/query/forms.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/lookup/cards/words.h"
 
 #include <stdio.h>
@@ -138,7 +139,7 @@ static bool convert_spelling(const char *word, enum english from, char out[QUERY
 {
     if (strlen(word) <= PART_MIN || strlen(word) > WORD_MAX || !is_one_word(word))
         return false;
-    for (size_t i = 0; i < sizeof spellings / sizeof spellings[0]; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(spellings); i++) {
         const char *at = strstr(word + PART_MIN, spellings[i][from]);
         if (at != NULL) {
             (void)snprintf(out, QUERY_BYTES_MAX + 1, "%.*s%s%s", (int)(at - word), word,

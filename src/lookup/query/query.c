@@ -1,6 +1,7 @@
 /* Parses a typed query into terms. Pure. */
 #include "query_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/lookup/cards/words.h"
@@ -255,28 +256,26 @@ bool query_is_location(const struct search_query *q)
 static bool replace_spans(struct search_query *q, const struct query_span *spans,
                           const char *const *texts, size_t count)
 {
-    char typed[QUERY_BYTES_MAX + 1];
-    size_t len = 0, from = 0;
-    for (size_t i = 0; i < count && len < sizeof typed; i++)
+    char typed[QUERY_BYTES_MAX + 1] = "";
+    size_t from = 0;
+    for (size_t i = 0; i < count; i++)
         if (texts[i] != NULL) {
-            len += (size_t)snprintf(typed + len, sizeof typed - len, "%.*s%s",
-                                    (int)(spans[i].offset - from), q->typed_text + from, texts[i]);
+            if (!text_append(typed, sizeof typed, "%.*s%s", (int)(spans[i].offset - from),
+                             q->typed_text + from, texts[i]))
+                return false;
             from = spans[i].offset + spans[i].len;
         }
-    if (len < sizeof typed)
-        len += (size_t)snprintf(typed + len, sizeof typed - len, "%s", q->typed_text + from);
-    return len < sizeof typed &&
-           query_parse_within((struct slice){typed, len}, q->restricted_rfc, q) == DI_OK;
+    return text_append(typed, sizeof typed, "%s", q->typed_text + from) &&
+           query_parse_within(slice_of(typed), q->restricted_rfc, q) == DI_OK;
 }
 
 bool query_expand_series(struct search_query *q, const uint32_t *rfcs, size_t count)
 {
     char names[QUERY_RFCS_MAX * sizeof " rfc99999999"] = "";
-    size_t len = 0;
     if (count == 0 || count > QUERY_RFCS_MAX)
         return false;
     for (size_t i = 0; i < count; i++)
-        len += (size_t)snprintf(names + len, sizeof names - len, " rfc%u", rfcs[i]);
+        text_append(names, sizeof names, " rfc%u", rfcs[i]);
     return replace_spans(q, &q->series_span, (const char *[]){names + 1}, 1);
 }
 
@@ -306,7 +305,7 @@ static bool can_be_negated(const struct query_piece *p)
 {
     static const char *const verbs[] = {"are", "can",  "do",    "does",   "is",
                                         "may", "must", "shall", "should", "will"};
-    for (size_t i = 0; i < sizeof verbs / sizeof verbs[0]; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(verbs); i++)
         if (slice_equal_nocase(p->text, slice_of(verbs[i])))
             return true;
     return !p->is_quoted && !text_is_digit(*p->text.p) && is_all_capitals(p->text, false);
@@ -355,7 +354,7 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
     char dropped[QUERY_BYTES_MAX + 1] = "", shown[EXCLUSIONS_SHOWN_SIZE];
     char searched[EXCLUSIONS_SHOWN_SIZE + 32] = "";
     const size_t count = split_pieces(q->typed_text, pieces);
-    size_t span_count = 0, len = 0, kept = 0;
+    size_t span_count = 0, kept = 0;
     remark[0] = '\0';
     for (size_t i = 0, used; i < count; i += DI_MAX(used, (size_t)1)) {
         used = count_excluding_pieces(pieces, i, count, q->is_question);
@@ -375,7 +374,7 @@ bool query_drop_exclusions(struct search_query *q, char remark[QUERY_REMARK_SIZE
             first--;
         const struct slice last = pieces[i + used - 1].text;
         const int n = (int)(last.p + last.n - first);
-        len += (size_t)snprintf(dropped + len, sizeof dropped - len, "%.*s", n, first);
+        text_append(dropped, sizeof dropped, "%.*s", n, first);
         texts[span_count] = "";
         spans[span_count++] = (struct query_span){(uint16_t)(first - q->typed_text), (uint16_t)n};
     }

@@ -135,20 +135,18 @@ void hit_updates_apply(struct search_results *r, const struct ranking *ranking)
 bool hit_updates_describe(const struct hit_section *s, bool is_change, char out[HIT_UPDATES_SIZE])
 {
     const char *lead = is_change ? "This section may be updated by RFC " : "See also RFC ";
-    int n = 0, count = 0;
+    int count = 0;
     out[0] = '\0';
     for (const struct hit_update *u = s->updates; u < s->updates + s->update_count; u++) {
         if (u->is_change != is_change)
             continue;
         const char *before = count == 0 ? lead : ", ";
         const char *hash = u->section[0] != '\0' ? "#" : "";
-        n += snprintf(out + n, HIT_UPDATES_SIZE - (size_t)n, "%s%u%s%s", before, u->rfc, hash,
-                      u->section);
+        text_append(out, HIT_UPDATES_SIZE, "%s%u%s%s", before, u->rfc, hash, u->section);
         count++;
     }
     const char *why = count == 1 ? ", which updates this RFC" : ", which update this RFC";
     if (count > 0)
-        (void)text_sanitise(out + n, HIT_UPDATES_SIZE - (size_t)n,
-                            slice_of(is_change ? " (found by p2pdi)" : why));
+        text_append(out, HIT_UPDATES_SIZE, "%s", is_change ? " (found by p2pdi)" : why);
     return count > 0;
 }

@@ -434,17 +434,16 @@ static const char *error_key_hint(enum di_err err)
 static void format_server_names_locked(struct rs_client *c, size_t first, size_t last, char *out,
                                        size_t size)
 {
-    size_t n = 0;
     out[0] = '\0';
     lock_assert_held(&c->lock);
-    for (size_t i = first; i <= last && n < size; i++) {
+    for (size_t i = first; i <= last; i++) {
         const struct server_state *l = &c->servers[i];
         char name[SERVER_HOST_SIZE + 8] = "no registration server";
         if (l->endpoint.addr_count > 0)
             addr_format(&l->endpoint.addrs[l->addr_index], name);
         else if (l->endpoint.host[0] != '\0')
             snprintf(name, sizeof(name), "%s:%u", l->endpoint.host, l->endpoint.port);
-        n += (size_t)snprintf(out + n, size - n, "%s%s", i > first ? ", " : "", name);
+        text_append(out, size, "%s%s", i > first ? ", " : "", name);
     }
 }
 

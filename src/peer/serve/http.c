@@ -1,6 +1,7 @@
 /* Routes the HTTP requests of browsers and scripts (PROTOCOL.md "HTTP"). Worker threads. */
 #include "internal.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/common/server/tunnel.h"
 #include "p2pdi/rfc/cite/address.h"
@@ -142,6 +143,6 @@ void serve_http(struct service_request *q)
     } else {
         const struct addr local =
             serve_advertised_addr(serve_from_request(q), server_conn_local(q->conn));
-        service_serve_http_path(q, lists, sizeof(lists) / sizeof(lists[0]), &local);
+        service_serve_http_path(q, lists, ARRAY_COUNT(lists), &local);
     }
 }

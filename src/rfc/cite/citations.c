@@ -5,6 +5,7 @@
 #include "p2pdi/rfc/cite/citations.h"
 
 #include "identifier_scanner.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -59,7 +60,7 @@ static size_t scan_space(const char *s)
 {
     size_t n = 0;
 
-    for (size_t i = 0; i < sizeof(spaces) / sizeof(spaces[0]) && n == 0; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(spaces) && n == 0; i++)
         n = scan_word(s, spaces[i]);
     return n;
 }

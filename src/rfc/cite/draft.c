@@ -35,13 +35,6 @@ const char *draft_text(uint32_t number)
                : NULL;
 }
 
-static const char *base_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-
-    return slash != NULL ? slash + 1 : path;
-}
-
 /*
  * Formats the name of an RFC or draft. Includes a draft's directory only if two file names are
  * equal. A long name is truncated at the front.
@@ -57,8 +50,9 @@ static struct rfc_name format_name(uint32_t number, const char *prefix)
 
     const char *path = drafts[number - FIRST_DRAFT_NUMBER].path;
 
-    if (draft_count == 1 || strcmp(base_name(drafts[0].path), base_name(drafts[1].path)) != 0)
-        path = base_name(path);
+    if (draft_count == 1 ||
+        strcmp(text_base_name(drafts[0].path), text_base_name(drafts[1].path)) != 0)
+        path = text_base_name(path);
     if (strlen(path) >= sizeof(name.text))
         path += strlen(path) - sizeof(name.text) + 1;
     (void)text_sanitise(name.text, sizeof(name.text), slice_of(path));

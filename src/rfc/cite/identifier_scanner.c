@@ -5,6 +5,7 @@
  */
 #include "identifier_scanner.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
@@ -29,7 +30,7 @@ static size_t begin_comment(struct identifier_scanner *n, const char *s)
 {
     const bool is_apart = s == n->text || is_one_of(s[-1], *s == '/' ? " \t\n;,(){}" : " \t\n");
 
-    for (size_t i = 0; i < sizeof(comments) / sizeof(comments[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(comments); i++) {
         const char *begin = comments[i].begin;
 
         if (*s == *begin && (is_apart || is_one_of(*s, "\"'<")) && scan_word(s, begin) > 0) {

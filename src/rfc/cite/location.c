@@ -1,6 +1,7 @@
 /* Splits user input into an RFC and a section, in either order. Pure. */
 #include "p2pdi/rfc/cite/location.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
@@ -38,7 +39,7 @@ static bool skip_section_word(struct slice *text)
         *text = (struct slice){text->p + sign.n, text->n - sign.n};
         return true;
     }
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(words); i++)
         if (user_text_consume(text, words[i]))
             return true;
     return false;
@@ -202,7 +203,7 @@ enum rfc_location_match rfc_location_parse(struct slice text, struct rfc_locatio
     text = rfc_location_trim(text);
     if (user_text_consume(&text, "see"))
         text = rfc_location_trim(text);
-    for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(forms); i++) {
         *out = (struct rfc_location){0};
         if (text.n > 0 && forms[i](text, out))
             return RFC_LOCATION_SURE;

@@ -1,6 +1,7 @@
 /* Classifies the words of a section title such as "Major Differences from RFC 5246". Pure. */
 #include "p2pdi/rfc/compare/change_list.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
 #include <string.h>
@@ -57,7 +58,7 @@ static struct title_features classify_title(const char *title, uint32_t old, uin
     char word[RFC_TITLE_SIZE + 2];
     bool has_rfc_word = false, expects_pair = false, follows_and = false;
 
-    for (size_t i = 0; i < sizeof(change_phrases) / sizeof(change_phrases[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(change_phrases); i++)
         t.has_change_word |= strcasestr(title, change_phrases[i]) != NULL;
     while (next_word(&title, word)) {
         uint32_t rfc = 0;

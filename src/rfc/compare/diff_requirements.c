@@ -293,7 +293,7 @@ static enum change classify_change(const struct diff *d, const struct diff_rule 
 
 static void append_level_names(char *out, size_t size, const char *before, unsigned set)
 {
-    for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(levels); i++)
         if ((set & 1U << i) != 0) {
             (void)snprintf(out + strlen(out), size - strlen(out), "%s%s", before, levels[i].name);
             before = " and ";

@@ -458,7 +458,7 @@ static bool is_additional_part(const struct section_match *m, const struct succe
 
 static bool is_certain_match(float score, float rival, bool has_all_texts)
 {
-    for (size_t i = 0; i < sizeof(acceptance_thresholds) / sizeof(acceptance_thresholds[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(acceptance_thresholds); i++)
         if (score >= acceptance_thresholds[i].min_score &&
             rival < score * acceptance_thresholds[i].rival_share &&
             (has_all_texts || !acceptance_thresholds[i].needs_all_texts))

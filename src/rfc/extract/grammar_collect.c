@@ -5,6 +5,8 @@
  */
 #include "grammar_collect.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -234,7 +236,7 @@ static struct grammar_source *find_import_source(struct grammar_collection *c,
     if (r == NULL) {
         if ((s = find_core_rule_source(c, *name)) == NULL)
             s = find_cited_source(c, it->source, *name, *name);
-        for (size_t i = 0; s == NULL && i < sizeof general / sizeof *general; i++)
+        for (size_t i = 0; s == NULL && i < ARRAY_COUNT(general); i++)
             s = find_cited_source(c, it->source, slice_of(general[i]), *name);
         return s;
     }

@@ -4,6 +4,7 @@
  */
 #include "p2pdi/rfc/extract/requirements.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/notes/errata_place.h"
 #include "p2pdi/rfc/text/blocks.h"
@@ -29,7 +30,7 @@ static const struct key_word {
                  {"REQUIRED", 3},        {"SHOULD NOT", 2},  {"SHOULD", 2},    {"MAY", 1},
                  {"NOT RECOMMENDED", 2}, {"RECOMMENDED", 2}, {"OPTIONAL", 1}};
 
-#define KEY_WORD_COUNT (sizeof(key_words) / sizeof(key_words[0]))
+#define KEY_WORD_COUNT ARRAY_COUNT(key_words)
 
 struct requirement_scanner {
     const struct rfc_text *text;

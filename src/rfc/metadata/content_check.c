@@ -1,6 +1,7 @@
 /* Recognises files that are clearly not RFCs. Every published RFC passes these checks. Pure. */
 #include "p2pdi/rfc/metadata/content_check.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -179,7 +180,7 @@ const char *content_check_reject_reason(const struct content_check *t)
     memcpy(text, head.p, head.n);
     if (t->size_bytes == 0)
         return "it is empty";
-    for (size_t i = 0; i < sizeof signatures / sizeof signatures[0]; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(signatures); i++)
         if (slice_starts_with(head, signatures[i].start))
             return signatures[i].why;
     if (t->longest_nul_run > NUL_RUN_MAX || t->longest_nul_run == t->size_bytes)

@@ -31,7 +31,7 @@ bool rfc_notes_add_erratum(void *notes, const struct rfc_erratum *e)
     struct rfc_erratum copy = *e;
     const char **strings[] = {&copy.section, &copy.original_text, &copy.corrected_text,
                               &copy.notes,   &copy.submit_date,   &copy.submitter};
-    size_t count = sizeof(strings) / sizeof(strings[0]), size = 0;
+    size_t count = ARRAY_COUNT(strings), size = 0;
 
     if (e->state == RFC_ERRATUM_REJECTED || n->errata_count == ERRATA_MAX)
         return true;

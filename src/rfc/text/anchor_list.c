@@ -7,6 +7,7 @@
  */
 #include "p2pdi/rfc/text/anchor.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/blocks.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
@@ -169,7 +170,7 @@ static void add_section_anchors(struct anchor_builder *l, const struct rfc_secti
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
         add_anchor(l, s->line, s->end, "%s-%s",
                    text_is_digit(s->number[0]) ? "appendix" : "section", s->number);
-    for (size_t i = 0; i < sizeof(fixed) / sizeof(fixed[0]) && s->number[0] == '\0'; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(fixed) && s->number[0] == '\0'; i++)
         if (scan_word(s->title, fixed[i][0]) > 0)
             add_anchor(l, s->line, s->end, "%s", fixed[i][1]);
 }

@@ -1,6 +1,8 @@
 /* Reads the number and title of a possible heading, and scores how much it looks like one. Pure. */
 #include "heading.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -315,7 +317,7 @@ static int score_heading(const struct rfc_text *t, const struct heading *h)
     bool is_simple = h->level_count == 1 && !h->has_keyword;
     int score = HEADING_GOOD_SCORE;
 
-    for (size_t i = 0; i < sizeof(features) / sizeof(features[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(features); i++) {
         int weight = is_simple ? features[i].simple_weight : features[i].other_weight;
 
         if (weight != 0 && features[i].is_present(&k))

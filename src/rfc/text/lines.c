@@ -1,6 +1,7 @@
 /* Decodes a file, and splits it into lines of sanitised UTF-8. Pure. */
 #include "p2pdi/rfc/text/lines.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/text_file.h"
 
@@ -102,23 +103,6 @@ size_t lines_next(struct slice *rest, char out[RFC_LINE_SIZE], bool *page_ends)
 }
 
 /* ---- all lines ------------------------------------------------------------------------------- */
-
-enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_size)
-{
-    size_t more = DI_MIN(2 * *cap + 16, most);
-    void *old, *new;
-
-    if (more <= *cap)
-        return DI_LIMIT;
-    memcpy((void *)&old, items, sizeof(old)); /* `items` points to a pointer of unknown type */
-    new = realloc(old, more * item_size);
-    if (new == NULL)
-        return DI_NOMEM;
-    memcpy(items, (void *)&new, sizeof(new));
-    *cap = more;
-    /* cppcheck-suppress memleak ; the caller's pointer has it */
-    return DI_OK;
-}
 
 struct line_reader {
     struct rfc_text *text;

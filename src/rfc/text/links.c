@@ -2,6 +2,7 @@
  * Finds the links in a text. Pure. A citation may span lines, so a paragraph is scanned as one
  * string: the NULs between its lines are temporarily replaced with spaces.
  */
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/anchor.h"
 #include "p2pdi/rfc/text/scan_helpers.h"

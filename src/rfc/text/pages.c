@@ -6,6 +6,8 @@
  */
 #include "p2pdi/rfc/text/scan_helpers.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <string.h>
 
 #define HEADER_LINES_MAX 4

@@ -3,6 +3,7 @@
  */
 #include "paragraph.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -386,13 +387,13 @@ enum paragraph_grade paragraph_grade(const struct rfc_text *t, const struct rfc_
 
     if (!count_paragraph_chars(first, last, words, &p.counts))
         return GRADE_PREFORMATTED;
-    for (size_t i = 0; i < sizeof(character_rules) / sizeof(character_rules[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(character_rules); i++)
         if (character_rules[i].matches(&p))
             return character_rules[i].grade;
 
     for (const struct rfc_line *l = first; l <= last; l++)
         count_words(l == first ? words : line_after_indent(l), &p.counts);
-    for (size_t i = 0; i < sizeof(word_rules) / sizeof(word_rules[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(word_rules); i++)
         if (word_rules[i].matches(&p))
             return word_rules[i].grade;
     return GRADE_LABEL;

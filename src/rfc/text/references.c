@@ -5,6 +5,8 @@
  */
 #include "p2pdi/rfc/text/scan_helpers.h"
 
+#include "p2pdi/common/base/array.h"
+
 #include <stdio.h>
 #include <string.h>
 

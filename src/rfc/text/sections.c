@@ -8,6 +8,7 @@
  */
 #include "heading.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 
 #include <stdlib.h>

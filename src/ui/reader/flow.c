@@ -179,7 +179,7 @@ static bool is_prose(const struct rfc_line *l)
         return false;
     if (strpbrk(words, "|={}\\") != NULL)
         return false;
-    for (size_t i = 0; i < sizeof(layout_signs) / sizeof(layout_signs[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(layout_signs); i++)
         if (strstr(words, layout_signs[i]) != NULL)
             return false;
     return true;

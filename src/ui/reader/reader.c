@@ -3,6 +3,7 @@
 
 #include "reader_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/draft.h"
@@ -37,16 +38,16 @@ static void rebuild_flow(struct reader *r, int cells)
 void reader_reflow(struct reader *r, int cells)
 {
     size_t *const lines[] = {&r->location.top_line, &r->location.jump_target, &r->match_line};
-    size_t positions[sizeof(lines) / sizeof(lines[0])];
+    size_t positions[ARRAY_COUNT(lines)];
 
     if (cells == r->location.width_cells)
         return;
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         positions[i] = flow_position_of_row(&r->flow, *lines[i]);
     if (flow_is_needed(cells) || flow_is_needed(r->location.width_cells))
         r->location.has_selected_link = false;
     rebuild_flow(r, cells);
-    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(lines); i++)
         *lines[i] = flow_row_of_position(&r->flow, positions[i]);
 }
 

@@ -209,11 +209,9 @@ static void draw_metadata(const struct search_page *h, int y, const struct searc
     if (hit->is_unchecked)
         x += draw_text(y, x, end - x, STYLE_BUSY, "unchecked") + 2;
     if (hit->is_obsolete) {
-        int n = snprintf(text, sizeof(text), "OBSOLETE");
-
+        snprintf(text, sizeof(text), "OBSOLETE");
         for (size_t i = 0; i < hit->current_count; i++)
-            n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see " : ", ",
-                          hit->current_rfcs[i]);
+            text_append(text, sizeof(text), "%s%u", i == 0 ? ", see " : ", ", hit->current_rfcs[i]);
         x += draw_text(y, x, end - x, STYLE_BAD, text) + 2;
     }
     if (hit->standing == RFC_STANDING_UPDATED)

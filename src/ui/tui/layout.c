@@ -1,6 +1,7 @@
 /* Divides the screen among the panes of each dashboard. Pure. */
 #include "layout.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 
 #include <string.h>
@@ -116,7 +117,7 @@ static void place_tables(struct layout *l, struct rect area, const struct layout
         h[p] = table_height(rows[p], share[p]);
         spare -= h[p];
     }
-    for (size_t i = 0; i < sizeof(spare_order) / sizeof(spare_order[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(spare_order); i++) {
         const enum pane p = spare_order[i];
         const int more = table_height(rows[p], h[p] + spare) - h[p];
 

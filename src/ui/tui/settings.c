@@ -4,6 +4,7 @@
  */
 #include "settings.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/text.h"
 #include "p2pdi/ui/widget/terminal.h"
 #include "views.h"
@@ -32,7 +33,7 @@ static const struct {
     {"theme", &view_log, SETTING_THEME},
     {"mouse", &view_log, SETTING_MOUSE},
 };
-static_assert(sizeof(settings) / sizeof(settings[0]) == SETTING_COUNT, "app.h has their number");
+static_assert(ARRAY_COUNT(settings) == SETTING_COUNT, "app.h has their number");
 
 static const char *column_name(const struct table_type *type, size_t column)
 {

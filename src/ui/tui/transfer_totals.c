@@ -2,6 +2,7 @@
 #include "transfer_totals.h"
 
 #include "curves.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/grid.h"
 #include "views.h"
@@ -206,7 +207,7 @@ static struct column matching_upload_column(const struct column *above)
 {
     struct column c = {"", .format = format_empty_cell};
 
-    for (size_t i = 0; i < sizeof(upload_cells) / sizeof(upload_cells[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(upload_cells); i++)
         if (strcmp(upload_cells[i].above, above->title) == 0)
             c = upload_cells[i].column;
     c.width = above->width;

@@ -7,6 +7,7 @@
 #include "command.h"
 #include "input.h"
 #include "navigate.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/timeout.h"
@@ -100,7 +101,7 @@ static bool collect_lookup_results(struct app *a)
 
 /* Other threads block these signals, so the handler runs on the UI thread. */
 static const int caught_signals[] = {SIGTSTP, SIGCONT, SIGWINCH};
-#define CAUGHT_COUNT (sizeof(caught_signals) / sizeof(caught_signals[0]))
+#define CAUGHT_COUNT ARRAY_COUNT(caught_signals)
 static atomic_bool is_signal_pending[CAUGHT_COUNT];
 static struct wake_fd signal_wake;
 

@@ -1,6 +1,7 @@
 /* Draws the key hints in the bottom line, using the labels in keys.h. UI thread only. */
 #include "p2pdi/ui/widget/hints.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/ui/widget/fitted_line.h"
 #include "p2pdi/ui/widget/keys.h"
 
@@ -76,7 +77,7 @@ static const struct hint {
     {KEY_DO_HELP, 0, HINTS_LOG | RS_PANES | READER_VIEWS | HINTS_HITS | HINTS_LIBRARY, 90, "help"},
     {KEY_DO_QUIT, 0, RS_PANES | HINTS_LIBRARY, 85, "quit"},
 };
-#define HINT_COUNT (sizeof(hints) / sizeof(hints[0]))
+#define HINT_COUNT ARRAY_COUNT(hints)
 
 /* Points *key to the first key of an action, such as "?" in "? F1". Returns its length. */
 static int first_key_label(enum key_action action, const char **key)

@@ -1,6 +1,7 @@
 /* Maps keys to actions, and applies the movement keys to a position. Pure. */
 #include "p2pdi/ui/widget/keys.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 
 #include <ncurses.h>
@@ -12,7 +13,7 @@ const struct key_binding keys[] = {
     KEYS_MAP(X)
 #undef X
 };
-const size_t keys_count = sizeof(keys) / sizeof(keys[0]);
+const size_t keys_count = ARRAY_COUNT(keys);
 
 bool keys_starts_section(size_t i)
 {

@@ -8,6 +8,7 @@
 #include "p2pdi/ui/widget/terminal.h"
 
 #include "keyboard.h"
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/system/system.h"
 #include "p2pdi/ui/widget/keys.h"
@@ -48,11 +49,11 @@ struct control_sequence {
 };
 
 static const int crash_signals[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGQUIT};
-#define CRASH_SIGNALS (sizeof(crash_signals) / sizeof(crash_signals[0]))
+#define CRASH_SIGNALS ARRAY_COUNT(crash_signals)
 
 /* curses installs its own handlers for these signals, so ours are restored afterwards. */
 static const int curses_signals[] = {SIGINT, SIGTERM, SIGTSTP, SIGWINCH};
-#define CURSES_SIGNALS (sizeof(curses_signals) / sizeof(curses_signals[0]))
+#define CURSES_SIGNALS ARRAY_COUNT(curses_signals)
 
 static struct {
     SCREEN *screen;

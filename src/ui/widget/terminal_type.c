@@ -4,6 +4,7 @@
  */
 #include "terminal_type.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <langinfo.h>
@@ -27,7 +28,7 @@ const char *terminal_type_load(int fd)
     const char *const names[] = {getenv_or_empty("TERM"), "xterm", "xterm-256color"};
     int err = 0;
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         if (setupterm(names[i], fd, &err) == OK)
             return names[i];
         if (err == 1 || strcmp(names[i], "dumb") == 0) /* err 1: a hardcopy terminal */
@@ -96,7 +97,7 @@ locale_t terminal_type_new_locale(void)
 {
     static const char *const names[] = {"", "C.UTF-8", "en_US.UTF-8"};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         locale_t locale = newlocale(LC_CTYPE_MASK, names[i], (locale_t)0);
 
         if (locale != (locale_t)0 || !locale_names_utf8())

@@ -44,6 +44,14 @@ struct slice slice_trim(struct slice s); /* strips spaces and tabs at both ends 
  */
 struct slice slice_split(struct slice s, char sep, struct slice *rest);
 
+/* Returns the part of a path after its last slash. */
+const char *text_base_name(const char *path);
+/*
+ * Appends formatted text to the string in `out`, which has room for `size` bytes. Returns false if
+ * the text had to be truncated.
+ */
+bool text_append(char *out, size_t size, const char *format, ...) DI_PRINTF(3, 4);
+
 /* Converts an ASCII letter to lower case, and leaves other characters unchanged. */
 static inline char text_lower(char c)
 {

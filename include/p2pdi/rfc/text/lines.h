@@ -33,14 +33,6 @@ static inline size_t size_for_limits(const struct rfc_text *t)
 }
 
 /*
- * Makes room for one more item, like ARRAY_ROOM. Returns DI_LIMIT if the array already has `most`
- * items, or DI_NOMEM.
- */
-#define ARRAY_ROOM_UP_TO(most, items, count, cap)                                                  \
-    ((count) < (cap) ? DI_OK : array_grow_up_to(most, (void *)&(items), &(cap), sizeof(*(items))))
-enum di_err array_grow_up_to(size_t most, void *items, size_t *cap, size_t item_size);
-
-/*
  * Splits a file into lines, filling in size_bytes, lines, count and bytes. DI_LIMIT means that only
  * the first lines were stored. Other errors: DI_NOMEM, DI_CANCELLED.
  */

@@ -105,11 +105,10 @@ static void append_attributes(struct row_writer *s, const struct search_hit *hit
 {
     const bool is_wide = output_columns() >= WIDE_COLUMNS && !hit->is_obsolete;
     char text[TEXT_SIZE];
-    int n = snprintf(text, sizeof(text), "%s", hit->is_obsolete ? "OBSOLETE" : "");
 
+    snprintf(text, sizeof(text), "%s", hit->is_obsolete ? "OBSOLETE" : "");
     for (size_t i = 0; hit->is_obsolete && i < hit->current_count; i++)
-        n += snprintf(text + n, sizeof(text) - (size_t)n, "%s%u", i == 0 ? ", see RFC " : ", ",
-                      hit->current_rfcs[i]);
+        text_append(text, sizeof(text), "%s%u", i == 0 ? ", see RFC " : ", ", hit->current_rfcs[i]);
     /* Indent by one GAP; the first attribute adds another, which completes MARGIN. */
     buf_append_str(s->out, GAP);
     s->cells_left -= (int)strlen(GAP);

@@ -1,4 +1,5 @@
 /* `p2pdi key`: creates, adds, shows and removes the keys in the user's key file. Main thread. */
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/console/input.h"
@@ -360,7 +361,7 @@ enum cli_exit cmd_key(struct cmd_context *w, struct events *e)
     const struct subcommand *a = NULL;
     char why[KEY_WHY_SIZE];
 
-    for (size_t i = 0; i < sizeof(subcommands) / sizeof(subcommands[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(subcommands); i++)
         if (strcmp(o->arg_count > 0 ? o->args[0] : "", subcommands[i].name) == 0)
             a = &subcommands[i];
     if (a == NULL)

@@ -1,6 +1,7 @@
 /* Interacts with the user who leads a multi-computer experiment. Main thread. */
 #include "classroom.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/json_write.h"
 #include "p2pdi/front/console/event_format.h"
@@ -133,7 +134,7 @@ void classroom_format_fair_command(const struct options *o, struct experiment *x
         return;
     buf_init(&line, sizeof(x->fair_repeat.command));
     buf_append_str(&line, "p2pdi experiment");
-    for (size_t i = 0; i < sizeof(copied_options) / sizeof(copied_options[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(copied_options); i++) {
         const struct setting *s = &o->settings[copied_options[i]];
 
         if (s->source == SOURCE_COMMAND_LINE)
