@@ -12,8 +12,6 @@
  */
 #include "p2pdi/common/system/host.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <crt_externs.h>
 #include <errno.h>
 #include <limits.h>
@@ -44,7 +42,7 @@ enum disk_kind disk_kind(int fd, const char **name)
         *name = "unknown";
     if (fstatfs(fd, &fs) != 0)
         return DISK_FOREIGN;
-    for (size_t i = 0; i < ARRAY_COUNT(disks); i++) {
+    for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
         if (strcmp(disks[i].type, fs.f_fstypename) != 0)
             continue;
         if (name != NULL)

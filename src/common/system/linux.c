@@ -1,8 +1,6 @@
 /* Implements system.h, for processes and files, with calls that only Linux has. Any thread. */
 #include "p2pdi/common/system/system.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <limits.h>
 #include <linux/capability.h>
 #include <linux/openat2.h>
@@ -220,7 +218,7 @@ int system_watch_add(int fd, int dir_fd, const char *dir, const char *path)
     char full[PATH_MAX + 64];
     uint32_t mask = path[0] == '\0' ? IN_ONLYDIR : IN_ONLYDIR | IN_DONT_FOLLOW;
 
-    for (size_t i = 0; i < ARRAY_COUNT(inotify_masks); i++)
+    for (size_t i = 0; i < sizeof(inotify_masks) / sizeof(inotify_masks[0]); i++)
         mask |= inotify_masks[i] & IN_ALL_EVENTS;
     /* Go through the descriptor, since the path may by now refer to another directory. */
     (void)snprintf(full, sizeof full, "/proc/self/fd/%d/%s", dir_fd, path[0] == '\0' ? "." : path);

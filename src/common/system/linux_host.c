@@ -1,8 +1,6 @@
 /* The Linux implementation of host.h, used with both back ends. Any thread. */
 #include "p2pdi/common/system/host.h"
 
-#include "p2pdi/common/base/array.h"
-
 #include <errno.h> /* program_invocation_name */
 #include <linux/sockios.h>
 #include <mntent.h>
@@ -92,7 +90,7 @@ enum disk_kind disk_kind(int fd, const char **name)
     *name = "unknown";
     if (fstatfs(fd, &fs) != 0)
         return DISK_FOREIGN;
-    for (size_t i = 0; i < ARRAY_COUNT(disks); i++) {
+    for (size_t i = 0; i < sizeof disks / sizeof disks[0]; i++) {
         if (disks[i].type != (uint32_t)fs.f_type) /* f_type is signed on some machines */
             continue;
         /* QEMU's 9p reports the type of the host's file system. */
