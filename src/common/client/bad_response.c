@@ -9,6 +9,7 @@
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/base/thread.h"
+#include "p2pdi/common/client/client.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -100,4 +101,22 @@ void warn_bad_sha256(const struct addr *from, uint32_t rfc, bool has_field)
 {
     (void)warn_bad_response(from, "RFC %u: the SHA-256 field %s", rfc,
                             has_field ? "does not match the body" : "is missing");
+}
+
+enum di_err reply_status_error(const struct reply *r)
+{
+    int status = r->head.status;
+    if (status == 429 || status == 503)
+        return DI_BUSY;
+    return status >= 500 ? DI_REMOTE : DI_PROTOCOL;
+}
+
+enum di_err reply_warn_unexpected(const struct reply *r, const struct addr *from,
+                                  const char *request)
+{
+    const enum di_err err = reply_status_error(r);
+    if (err == DI_PROTOCOL)
+        (void)warn_bad_response(from, "%s returned status %d instead of 200", request,
+                                r->head.status);
+    return err;
 }
