@@ -236,14 +236,6 @@ static uint32_t parse_rfc_number(struct slice line)
     return label > 0 && alone && text_parse_u32((struct slice){s, n}, UINT32_MAX, &rfc) ? rfc : 0;
 }
 
-struct slice first_page_skip_block(struct slice head)
-{
-    struct line_block b;
-    head = first_page_of(head);
-    (void)next_block(&head, &b);
-    return head;
-}
-
 bool first_page_is_rfc(struct slice head, uint32_t *number)
 {
     struct line_block b;

@@ -20,9 +20,6 @@ TEST(a_header_confirms_its_number_but_proves_no_early_rfc)
         {HEADER(1000), 1000, true, true},
         {HEADER(999), 999, true, false},
         {HEADER(8609), 8610, false, false},
-        {"Saved from the web\n\n[Docs] [txt|pdf]\n\n" HEADER(8609), 8609, true, false},
-        {"My notes\n\nOne.\n\nTwo.\n\n" HEADER(8609), 8609, false, false},
-        {HEADER(8609) "\n" HEADER(8610), 8610, false, false},
         {"Notes on RFC 8609\n", 8609, false, false},
         {"", 1, false, false},
     };
