@@ -398,7 +398,8 @@ static void follow_holder_locked(struct seeker *s, const struct addr *holder, in
     s->is_polling = true;
     lock_release(&s->lock);
     const bool is_polled = rounds_follow_holder(&s->rounds, holder);
-    (void)poll_server(s, clock_mono_us(), is_polled ? NAMED_HOLDER_POLL_S : POLL_MIN_S, false);
+    const bool can_wait_long = is_polled && !rounds_is_large_swarm(&s->rounds);
+    (void)poll_server(s, clock_mono_us(), can_wait_long ? NAMED_HOLDER_POLL_S : POLL_MIN_S, false);
     lock_acquire(&s->lock);
     s->is_polling = false;
 }

@@ -12,9 +12,12 @@ say b keepalive status
 event b status
 start_peer a --manual
 
-for whom in all 2; do
+for command in 'get 8601' 'rfcquery all' 'rfcquery ID'; do
     say a pquery
     event a peers
+    say b status
+    event b status
+    id=$(field peer)
     say b quit
     ended b 0
     rm -r b.state
@@ -22,9 +25,9 @@ for whom in all 2; do
     offer b 1
     say b keepalive status
     event b status
-    say a "rfcquery $whom" status
+    say a "${command/ID/$id}" status
     event a status
-    has_not a.log 'another peer has its address'
 done
+has_not a.log '"event":"error"'
 say a quit
 ended a 0
