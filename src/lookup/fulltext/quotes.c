@@ -45,6 +45,7 @@ static void set_cues(const struct quote_finder *f, const struct quote_source *so
 {
     const unsigned context = source->heading_terms | f->title_terms;
     s->cues[CUE_SENTENCE] = share(f, s->terms);
+    s->cues[CUE_EARLY] = share(f, s->early_terms);
     if (s + 1 < f->sentences.items + f->sentences.count)
         s->cues[CUE_NEXT] = share(f, s[1].terms & ~s->terms);
     if (s->ordinal > 0)
@@ -56,10 +57,8 @@ static void set_cues(const struct quote_finder *f, const struct quote_source *so
     s->cues[CUE_ASIDE] = source->is_side_section;
     s->cues[CUE_OPENS] = s->opens_paragraph;
     /* An answer tends to come early, but keywords are wanted wherever most of them stand. */
-    if (f->stems.is_question) {
-        s->cues[CUE_EARLY] = share(f, s->early_terms);
+    if (f->stems.is_question)
         s->cues[CUE_POSITION] = log1pf((float)s->ordinal);
-    }
     if (f->reads_wording)
         cues_set_wording(&f->stems, sentence_text(&f->sentences, s), s->cues);
 }
