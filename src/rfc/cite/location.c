@@ -66,7 +66,10 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
     (void)text_sanitise(typed, sizeof(typed), text);
     if (!rfc_anchor_parse_number(typed, number))
         return false;
-    (void)text_sanitise(anchor, RFC_ANCHOR_SIZE, slice_of(number));
+    /* Only the RFC's text can tell whether "8-9" is a range or a paragraph. */
+    const bool may_be_range = text_is_digit(typed[0]) && typed[strspn(typed, "0123456789")] == '-';
+
+    (void)text_sanitise(anchor, RFC_ANCHOR_SIZE, slice_of(may_be_range ? typed : number));
     return true;
 }
 

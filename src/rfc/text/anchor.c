@@ -11,16 +11,30 @@
 /* The RFC Editor truncates long titles in anchors, so a prefix of this length counts as a match. */
 #define NAME_PREFIX_MIN 24
 
-bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
+/* Is the anchor spelt as in a link, where a hyphen introduces a paragraph or an item? */
+static bool is_link_form(const char *anchor)
 {
-    char upper[RFC_SECTION_SIZE];
-    const bool may_name_item = scan_word(anchor, "section-|appendix-") > 0;
+    return scan_word(anchor, "section-|appendix-") > 0;
+}
+
+static const char *skip_section_word(const char *anchor)
+{
     size_t n;
 
     while ((n = scan_word(anchor, "rfc.|section|appendix|sec|\xc2\xa7|-|.| ")) > 0)
         anchor += n;
     if (anchor[0] == 's' && text_is_digit(anchor[1])) /* as in "s8.3" */
         anchor++;
+    return anchor;
+}
+
+bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE])
+{
+    char upper[RFC_SECTION_SIZE];
+    const bool may_name_item = is_link_form(anchor);
+    size_t n;
+
+    anchor = skip_section_word(anchor);
     snprintf(upper, sizeof(upper), "%s", anchor);
     for (char *s = upper; *s != '\0'; s++)
         *s = (char)(is_lower(*s) ? *s - 'a' + 'A' : *s);
@@ -57,7 +71,9 @@ static bool is_chapter_range(const struct rfc_text *t, const char *anchor)
     struct slice second;
     uint32_t first = 0, last = 0;
 
-    return text_parse_u32(slice_split(slice_of(anchor), '-', &second), UINT32_MAX, &first) &&
+    return !is_link_form(anchor) &&
+           text_parse_u32(slice_split(slice_of(skip_section_word(anchor)), '-', &second),
+                          UINT32_MAX, &first) &&
            text_parse_u32(second, UINT32_MAX, &last) && last > first &&
            rfc_text_find_section(t, second.p) != NULL;
 }
