@@ -123,7 +123,7 @@ TEST_WITH(quitting_reports_what_has_been_downloaded_so_far, programs_prepare, NU
     vt_wait(&frozen, "  reachable  ");
     program_peer(&v, 40, 200, "mine", "2>&1");
     vt_wait(&v, "2 known");
-    assert_int_equal(kill(frozen.child, SIGSTOP), 0);
+    vt_freeze(&frozen);
     vt_send(&v, ":get 90002" ENTER);
     vt_wait(&v, " 0 of 1 ");
     vt_send(&v, ":get 90001" ENTER);
