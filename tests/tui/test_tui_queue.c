@@ -95,6 +95,15 @@ static bool follows_holders(struct vt *screen, void *arg)
     return true;
 }
 
+static bool wants_all_that_is_due(struct vt *screen, void *arg)
+{
+    (void)screen, (void)arg;
+    for (int i = 0; i < RFCS; i++)
+        if (is_due[i] && shows("○", i))
+            return false;
+    return true;
+}
+
 static bool is_in_reader(struct vt *screen, void *arg)
 {
     (void)arg;
@@ -194,6 +203,8 @@ static void press_for_all(char key)
     is_rest_due = key == 'D';
     was_rest_asked = was_rest_asked || is_rest_due;
     press((char[]){key, '\0'});
+    /* Another thread fills the queue, and does not take the RFCs of a holder that has left by then. */
+    vt_wait_for(&v, "the queued RFCs", wants_all_that_is_due, NULL);
 }
 
 static void toggle_pause(void)
