@@ -103,14 +103,43 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     return err;
 }
 
-enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
-                         void *arg)
+static void select_library_with_index(struct lookup *c)
 {
     struct lookup_library *second = &c->libraries[LOOKUP_SECOND];
     c->current_library = c->libraries;
     if (second->context.library_dir != NULL && !lookup_has_rfc_index(c->current_library))
         c->current_library = second;
+}
+
+enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
+                         void *arg)
+{
+    select_library_with_index(c);
     return lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_cards,
+                            &(struct cards_query){.rfcs = rfcs, .visit = visit, .arg = arg});
+}
+
+/* The index dates every RFC that it describes. */
+static bool forward_dated_card(void *arg, const struct card_brief *card)
+{
+    const struct cards_query *q = arg;
+    return card->year == 0 || q->visit(q->arg, card);
+}
+
+static enum di_err query_indexed_cards(struct lookup *c, void *arg)
+{
+    const struct cards_query *q = arg;
+    struct cards *cards = c->current_library->sources.cards;
+    if (cards != NULL && cards_index_date_s(cards) != 0)
+        cards_each_in_set(cards, q->rfcs, forward_dated_card, arg);
+    return DI_OK;
+}
+
+enum di_err lookup_indexed_cards(struct lookup *c, const struct number_set *rfcs,
+                                 lookup_card_fn *visit, void *arg)
+{
+    select_library_with_index(c);
+    return lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, query_indexed_cards,
                             &(struct cards_query){.rfcs = rfcs, .visit = visit, .arg = arg});
 }
 
