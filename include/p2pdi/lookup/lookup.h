@@ -191,9 +191,6 @@ bool lookup_title(struct lookup *c, uint32_t rfc, bool asks_peers, char out[RFC_
 typedef bool lookup_card_fn(void *arg, const struct card_brief *card);
 enum di_err lookup_cards(struct lookup *c, const struct number_set *rfcs, lookup_card_fn *visit,
                          void *arg);
-/* Works like lookup_cards for a set, but visits only the cards that come from an rfc-index.txt. */
-enum di_err lookup_indexed_cards(struct lookup *c, const struct number_set *rfcs,
-                                 lookup_card_fn *visit, void *arg);
 /* Adds the RFCs' years, statuses and successors to `to`. A range is looked up only locally. */
 enum di_err lookup_briefs(struct lookup *c, const struct briefs_query *q, struct briefs *to,
                           struct lookup_gaps *gaps);
