@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FEW_PAGES 16 /* so many pipelined requests are a small burden for any peer */
+#define FEW_PAGES 16 /* any peer can easily answer this many pipelined requests */
 
 void page_kind_write_path(enum page_kind kind, uint32_t rfc, char out[REMOTE_PATH_SIZE])
 {

@@ -110,13 +110,12 @@ struct list_comparison {
 
 static void add_file_name(struct file_names *names, uint32_t file)
 {
-    const size_t len = strlen(names->text);
     char name[SUMS_NAME_SIZE] = "...";
 
     if (++names->count <= LISTED_NAMES_MAX)
         sums_format_name(file, name);
     if (names->count <= LISTED_NAMES_MAX + 1)
-        snprintf(names->text + len, sizeof(names->text) - len, "%s%s", len > 0 ? ", " : "", name);
+        text_append(names->text, sizeof(names->text), "%s%s", names->count > 1 ? ", " : "", name);
 }
 
 /* Is the file a companion in another edition than the listed one? An RFC never changes. */

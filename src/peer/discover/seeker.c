@@ -380,7 +380,7 @@ static void await_few_downloads_locked(struct seeker *s)
 }
 
 /*
- * Follows the named holder's index, in place of each round and of the other long polls. One long
+ * Follows the named holder's index, instead of each round and of the other long polls. One long
  * poll to the server stays open, so that the peer learns when the holder leaves or moves.
  */
 static void follow_holder_locked(struct seeker *s, const struct addr *holder, int64_t next_round_us)

@@ -77,12 +77,12 @@ bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor
 #define SECTION_LIST_WORDS                                                                         \
     "section|sec|s|§|appendices|appendix|and|through|to|–|—|-|.|,|;|:|&|+|/| "
 
-bool rfc_location_is_section_list(const char anchor[RFC_ANCHOR_SIZE])
+bool rfc_location_is_section_list(const char *anchor)
 {
     char upper[RFC_ANCHOR_SIZE] = "", number[RFC_SECTION_SIZE];
     size_t count = 0;
 
-    for (size_t i = 0; anchor[i] != '\0'; i++)
+    for (size_t i = 0; i + 1 < sizeof upper && anchor[i] != '\0'; i++)
         upper[i] = (char)toupper((unsigned char)anchor[i]);
     for (size_t at = 0, n = 0; upper[at] != '\0'; at += n) {
         n = scan_word(upper + at, SECTION_LIST_WORDS);

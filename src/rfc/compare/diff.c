@@ -9,6 +9,7 @@
 
 #include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
+#include "p2pdi/rfc/cite/location.h"
 #include "p2pdi/rfc/compare/change_list.h"
 #include "p2pdi/rfc/text/anchor.h"
 
@@ -406,7 +407,10 @@ static bool find_section(struct diff *d, const struct rfc_text *t, const char *a
     *out = rfc_anchor_find(t, anchor);
     if (*out != NULL || anchor[0] == '\0' || slice_equal_nocase(slice_of(anchor), SLICE(DIFF_TOP)))
         return true;
-    FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
+    if (rfc_location_is_section_list(anchor))
+        FAIL(d, "'%.48s' is not a single section", anchor);
+    else
+        FAIL(d, "%s has no section %.48s", rfc_name(t->rfc).text, anchor);
     return false;
 }
 

@@ -40,6 +40,7 @@ get_into by_address 0 'rfc30.txt rfc31.txt' peer -c 'pquery; get all from 10.9.0
 expect 0 search search document secret --rs "$rs" --share all --state "$work/all.state"
 has_not search.log 30
 has search.err '10.9.0.2:20001 (another peer has its address)'
+has_not search.err 'in time'
 expect 4 read read 20 --rs "$rs" --share all --state "$work/all.state"
 has read.err 'another peer has its address'
 [[ $(get "$rs/library" -w '%{redirect_url}') != *:20001/ ]] || fail 'the server sends a visitor to the stranger'

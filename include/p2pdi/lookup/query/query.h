@@ -93,8 +93,8 @@ bool query_is_location(const struct search_query *q);
  */
 bool query_may_be_subject(const struct search_query *q);
 /*
- * Does the query have the form "what is [a|the] X", where X could be a subject? If so, parses X into
- * *subject.
+ * Does the query have the form "what is [a] X", where X could be a subject? After "the" or "are", X
+ * must be one word. If so, parses X into *subject.
  */
 bool query_asks_what_is(const struct search_query *q, struct search_query *subject);
 /* Does the query have the form "what is [a] X"? "What is the X" may ask for a value instead. */

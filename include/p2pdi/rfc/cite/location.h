@@ -42,6 +42,6 @@ struct slice rfc_location_trim(struct slice text);
  */
 bool rfc_location_parse_section(struct slice text, bool allows_bare, char anchor[RFC_ANCHOR_SIZE]);
 /* Is the anchor a range or list of sections, such as "8.3-8.4" or "sections 8 and 9"? */
-bool rfc_location_is_section_list(const char anchor[RFC_ANCHOR_SIZE]);
+bool rfc_location_is_section_list(const char *anchor);
 
 #endif
