@@ -20,6 +20,7 @@ static void start_slow_holder(int size_bytes, const char *options_of_taker)
     for (int rfc = 90001; rfc <= 90005; rfc++)
         stage_document(HOLDER, rfc, size_bytes);
     stage_play((const struct stage_step[]){
+        {HOLDER, SHELL, "sed -i '2s/  Nobody/May 2020/' \"$DIR\"/holder/rfc90005.txt"},
         {SERVER, START, ""},
         {HOLDER, START, "--manual --up 150k --compress never --workers 1"},
         {HOLDER, PRESS, "rK"},
@@ -29,8 +30,10 @@ static void start_slow_holder(int size_bytes, const char *options_of_taker)
         {TAKER, PRESS, "rKp:rfcquery 1" ENTER},
         {TAKER, SEE, "5 known"},
         {TAKER, SEE, "5 copies"},
-        /* The only worker must be done with the index, or it would make up for the clock's jump. */
         {AT(0.02)},
+        /* The dashboard asks for the years, and a late response would use part of the rate. */
+        {TAKER, SEE, "90005 Sample 2020 "},
+        /* The only worker must be done with the index, or it would make up for the clock's jump. */
         {HOLDER, ASK, "GET RFC 1 P2P-DI/1.0\r\nConnection: close\r\n\r\n"},
         {AT(1)},
         {0},
