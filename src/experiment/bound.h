@@ -17,8 +17,8 @@ int64_t bound_predict_us(const struct experiment *e, enum experiment_task task,
                          const uint64_t *share_bytes);
 /*
  * Could a channel shared by all computers, as on Wi-Fi, explain the times? That is suspected if the
- * centralised run was limited by the links, while the best case or the swarm was hardly faster and
- * far from its own bound.
+ * centralised run was limited by the links, while a peer-to-peer run was hardly faster and far from
+ * its own bound.
  */
 bool bound_suggests_shared_channel(const struct experiment *e);
 
