@@ -48,7 +48,7 @@ asks() {
     expect 0 found search 'do hens roost indoors' "${from[@]}"
     has found.log "$best" "${rules[@]}"
     first 'do hens roost indoors'
-    [[ $(sed 's/.*"text":"//' first.log | wc -c) -lt 330 ]] || fail "the member \"text\" has grown: $(cat first.log)"
+    [[ $(sed 's/.*"text":"//' first.log | wc -c) -lt 330 ]] || fail "the member \"text\" is too long: $(cat first.log)"
 
     # Sections 4 to 6 have the best sentences, but the update concerns the section that matches best.
     first 'how long is barley soaking time'

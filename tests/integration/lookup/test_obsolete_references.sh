@@ -1,5 +1,5 @@
 #!/bin/bash
-# info marks the references that are obsolete, also through a peer, and leaves its JSON as it is.
+# info marks the references that are obsolete, also through a peer, but not in JSON.
 # shellcheck source=tests/integration/helpers/lib.sh
 . "$(dirname "$0")/../helpers/lib.sh"
 # shellcheck source=tests/integration/helpers/lib_web.sh
