@@ -356,7 +356,8 @@ enum di_err read_as_text(const struct page_request *v, const struct render_conte
         return err != DI_OK ? err : DI_NOT_FOUND;
     }
     struct rfc_section s = {.end = t->count};
-    if (v->section[0] != '\0' && !rfc_anchor_find_lines(t, v->section, &s)) {
+    if (v->section[0] != '\0' &&
+        (rfc_anchor_is_range(t, v->section) || !rfc_anchor_find_lines(t, v->section, &s))) {
         buf_printf(out, "RFC %u has no such section; see info/%u.json for a list of its sections\n",
                    v->rfc, v->rfc);
         return DI_NOT_FOUND;

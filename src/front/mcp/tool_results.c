@@ -301,6 +301,12 @@ static enum di_err run_section_tool(struct tool_result *a)
         a->exit_code = lookup_session_fail_no_text(a->session, &a->doc);
     if (a->doc.text == NULL)
         return err;
+    if (rfc_anchor_is_range(a->doc.text, anchor)) {
+        a->exit_code =
+            events_fail(a->session->events, CLI_EXIT_USAGE, "call the tool once for each section",
+                        "", "'%s' is not a single section", anchor);
+        return DI_OK;
+    }
     const struct rfc_section *s = rfc_anchor_find(a->doc.text, anchor);
     if (s == NULL && anchor[0] != '\0') {
         a->exit_code = events_fail(a->session->events, CLI_EXIT_USAGE,

@@ -268,8 +268,7 @@ void mcp_call_parse(enum mcp_tool tool, json_t *given, struct mcp_call *out, str
     for (enum argument a = 0; a < ARGUMENT_COUNT; a++)
         if (accepts_argument(tool, a))
             parse_argument(a, json_object_get(given, arguments[a].name), out, why, warnings);
-    const char *dash = strchr(out->anchor, '-');
-    if (text_is_digit(out->anchor[0]) && dash != NULL && text_is_digit(dash[1]))
+    if (rfc_anchor_resembles_range(out->anchor))
         buf_append_str(warnings,
                        "Ranges of sections are not supported. Request each section separately.\n");
     warn_about_unknown_arguments(tool, given, warnings);

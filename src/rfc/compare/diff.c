@@ -404,7 +404,7 @@ static void add_legend(struct diff *d)
 static bool find_section(struct diff *d, const struct rfc_text *t, const char *anchor,
                          const struct rfc_section **out)
 {
-    *out = rfc_anchor_find(t, anchor);
+    *out = rfc_anchor_is_range(t, anchor) ? NULL : rfc_anchor_find(t, anchor);
     if (*out != NULL || anchor[0] == '\0' || slice_equal_nocase(slice_of(anchor), SLICE(DIFF_TOP)))
         return true;
     if (rfc_location_is_section_list(anchor))

@@ -62,11 +62,14 @@ static bool name_matches_title(const char *name, const char *title)
     }
 }
 
-/*
- * Is the anchor a range of top-level sections, such as "8-9"? Only the text can tell that from a
- * paragraph: "8-2" is the second paragraph of section 8, and "section-8-9" is the ninth.
- */
-static bool is_chapter_range(const struct rfc_text *t, const char *anchor)
+bool rfc_anchor_resembles_range(const char *anchor)
+{
+    const char *dash = strchr(anchor, '-');
+
+    return text_is_digit(anchor[0]) && dash != NULL && text_is_digit(dash[1]);
+}
+
+bool rfc_anchor_is_range(const struct rfc_text *t, const char *anchor)
 {
     struct slice second;
     uint32_t first = 0, last = 0;
@@ -131,10 +134,6 @@ bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
 {
     char number[RFC_SECTION_SIZE];
     const struct rfc_anchor *listed;
-
-    if (is_chapter_range(t, anchor))
-        return false;
-
     const struct rfc_section *s =
         rfc_anchor_parse_number(anchor, number) ? find_by_number(t, number) : NULL;
 

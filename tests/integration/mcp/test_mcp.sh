@@ -103,6 +103,7 @@ read|{"number":20}|only these arguments: rfc section page
 read|{"rfc":20,"section":3.10}|If you meant 3.10, pass it as a string
 read|{"rfc":20,"section":["3"]}|section is invalid
 read|{"rfc":20,"section":"2-3"}|Ranges of sections are not supported
+requirements|{"rfc":20,"section":"section 2-3"}|'section 2-3' is not a single section
 read|{"rfc":20,"section":"0"}|has no section 0
 read|{"rfc":20,"section":"../\u001b"}|RFC 20 has no section ../;
 read|{"rfc":20,"page":1.5}|page is invalid

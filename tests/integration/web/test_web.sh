@@ -25,6 +25,7 @@ answers 200 "$a/read/10.txt?section=3"
 has page 'A loft has a roof.'
 has_not page pigeon
 answers 404 "$a/read/10.txt?section=9"
+answers 404 "$a/read/10.txt?section=1-3"
 answers 404 "$a/read/99"
 answers 200 "$a/read/" # for lftp
 

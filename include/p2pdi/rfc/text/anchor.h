@@ -12,6 +12,14 @@
  * "appendix-A". Returns false if the anchor has no number.
  */
 bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE]);
+/* Could a user who typed this anchor, such as "8.3-5", have meant a range instead of a paragraph? */
+bool rfc_anchor_resembles_range(const char *anchor);
+/*
+ * Is the anchor a range of top-level sections, such as "8-9"? Only the text can tell that from a
+ * paragraph: "8-2" is the second paragraph of section 8, and "section-8-9" is the ninth. The
+ * functions below find only the first section of a range, so check this before printing a section.
+ */
+bool rfc_anchor_is_range(const struct rfc_text *t, const char *anchor);
 /*
  * Finds a section by its number ("section-4.2") or title ("name-freshness", "abstract"). For a
  * figure, table, page or reference, returns the section in which it begins. Returns NULL if not
@@ -20,8 +28,7 @@ bool rfc_anchor_parse_number(const char *anchor, char out[RFC_SECTION_SIZE]);
 const struct rfc_section *rfc_anchor_find(const struct rfc_text *t, const char *anchor);
 /*
  * Copies the section that rfc_anchor_find finds. For a figure, table, page or reference, the copy
- * spans only the lines of that target. Returns false if the text has no such anchor, or if
- * the anchor is a range of its top-level sections, such as "8-9".
+ * spans only the lines of that target. Returns false if the text has no such anchor.
  */
 bool rfc_anchor_find_lines(const struct rfc_text *t, const char *anchor, struct rfc_section *out);
 
