@@ -6,6 +6,7 @@
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/coding.h"
+#include "p2pdi/common/net/identity.h"
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/service/service.h"
 #include "p2pdi/common/wire/rows.h"
@@ -39,6 +40,7 @@ void world_stop(struct world *w)
 {
     rs_stop(w->rs);
     w->rs = NULL;
+    net_identity_forget(); /* the next test may get the same ports */
 }
 
 struct world world;

@@ -4,6 +4,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+bool wire_method_is_for_rs(enum wire_method m)
+{
+    return m == WIRE_REGISTER || m == WIRE_LEAVE || m == WIRE_KEEP_ALIVE || m == WIRE_PQUERY;
+}
+
 const char *wire_method_name(enum wire_method m)
 {
     static const char *const words[WIRE_METHOD_COUNT] = {

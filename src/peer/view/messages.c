@@ -3,20 +3,15 @@
 
 #include <stdio.h>
 
-static bool is_for_rs(enum wire_method m)
-{
-    return m == WIRE_REGISTER || m == WIRE_LEAVE || m == WIRE_KEEP_ALIVE || m == WIRE_PQUERY;
-}
-
 static void log_exchange(void *view, const struct service_exchange *x)
 {
     const enum wire_method method = x->request->method;
     char remote[SNAP_HOST_SIZE], line[2 * SNAP_HOST_SIZE];
-    if (!is_for_rs(method) && method != WIRE_GET_INDEX && method != WIRE_GET_RFC)
+    if (!wire_method_is_for_rs(method) && method != WIRE_GET_INDEX && method != WIRE_GET_RFC)
         return;
     snap_format_host(NULL, &x->remote, remote);
     const char *arrow = x->is_incoming ? "<-" : "->";
-    const bool goes_to_rs = is_for_rs(method) && !x->is_incoming;
+    const bool goes_to_rs = wire_method_is_for_rs(method) && !x->is_incoming;
     const bool has_status = x->status != 0;
     const char *outcome = has_status ? wire_status_phrase(x->status) : di_err_text(x->err);
     /* The precision ".0" prints nothing for an RFC number or a status of 0. */

@@ -55,7 +55,7 @@ static struct net_stream *open_and_request(void)
 {
     struct net_stream *s = NULL;
 
-    assert_int_equal(net_stream_open_measured(&peer.addr, INT64_MAX, test_deadline_us(), NULL,
+    assert_int_equal(net_stream_open_measured(&peer.addr, true, INT64_MAX, test_deadline_us(), NULL,
                                               &(struct rtt){0}, &s),
                      DI_OK);
     assert_true(net_stream_is_idle_alive(s));

@@ -9,6 +9,8 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/timeout.h"
 #include "p2pdi/common/client/sliding_deadline.h"
+#include "p2pdi/common/net/identity.h"
+#include "p2pdi/common/wire/rows.h"
 #include "p2pdi/peer/sched/sched.h"
 
 #include <arpa/inet.h>
@@ -100,6 +102,15 @@ RS_TEST(a_registered_peer_has_an_id_and_a_ttl)
     assert_int_equal(peer_leave(a.peer, WORLD_WAIT_US), DI_OK);
     assert_false(peer_is_registered(a.peer));
     assert_int_equal(node_seen(&a, PEER_EV_LEFT, 0, NULL), 1);
+}
+
+RS_TEST(a_server_is_no_stranger_at_an_address_where_a_peer_was_listed)
+{
+    net_identity_expect(&(struct wire_peer_row){.addr = world.rs_addr, .cookie_tag = 7}, 1);
+    enrol(&a);
+    assert_int_equal(peer_keepalive(a.peer, WORLD_WAIT_US), DI_OK);
+    assert_int_equal(peer_pquery(a.peer, WORLD_WAIT_US), DI_OK);
+    assert_int_equal(peer_leave(a.peer, WORLD_WAIT_US), DI_OK);
 }
 
 RS_TEST(the_cookie_is_kept_and_never_shown)
