@@ -49,16 +49,16 @@ chmod +x only/*
 PATH=$work/only:$PATH run_make -n CC=new-cc build/release/src/front/cli/main.o
 has make.log 'new-cc -Iinclude'
 
-# A cross-compiler finds the libraries only through CPPFLAGS.
+# A cross-compiler finds the libraries only through CPPFLAGS, which may contain quotes.
 mkdir -p sysroot/openssl
 echo '#error' >sysroot/openssl/ssl.h
 printf '#!/bin/sh\nexec %q -isystem %q "$@"\n' "$(command -v cc)" "$work/sysroot" >only/cross-cc
 chmod +x only/cross-cc
 ! env -i PATH="$work/only:$PATH" make -C tree CC=cross-cc -n >make.log 2>&1 || fail 'make overlooks a missing header'
 has make.log openssl/ssl.h
-mkdir -p libraries/openssl
-touch libraries/openssl/ssl.h
-PATH=$work/only:$PATH run_make -n CC=cross-cc CPPFLAGS="-I$work/libraries" build/release/src/front/cli/main.o
+mkdir -p 'my libraries/openssl'
+touch 'my libraries/openssl/ssl.h'
+PATH=$work/only:$PATH run_make -n CC=cross-cc CPPFLAGS="-I'$work/my libraries'" build/release/src/front/cli/main.o
 
 # The build as the owner of the checkout keeps the compiler and its flags, although sudo clears the environment.
 # shellcheck disable=SC2016 # for that script
