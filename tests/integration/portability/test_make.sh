@@ -60,6 +60,10 @@ mkdir -p 'my libraries/openssl'
 touch 'my libraries/openssl/ssl.h'
 PATH=$work/only:$PATH run_make -n CC=cross-cc CPPFLAGS="-I'$work/my libraries'" build/release/src/front/cli/main.o
 
+# A mistyped flag is left for the compiler to report, and is not taken for missing headers.
+rm -r tree/build
+run_make -n CPPFLAGS=--no-such-flag build/release/src/front/cli/main.o
+
 # The build as the owner of the checkout keeps the compiler and its flags, although sudo clears the environment.
 # shellcheck disable=SC2016 # for that script
 printf '#!/bin/sh\nprintf "%%s\\n" "$@" >"%s/arguments"\nexit 1\n' "$work" >only/sudo
