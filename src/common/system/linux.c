@@ -176,6 +176,11 @@ int system_write_back(int fd)
     return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
 }
 
+int system_check_write_back(int fd)
+{
+    return sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WAIT_BEFORE);
+}
+
 const bool system_watches_files = true;
 
 /*

@@ -185,6 +185,12 @@ int system_write_back(int fd)
     return not_supported();
 }
 
+int system_check_write_back(int fd)
+{
+    (void)fd;
+    return not_supported();
+}
+
 const bool system_watches_files = false;
 
 int system_check_no_writers(int fd)

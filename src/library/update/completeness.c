@@ -252,6 +252,8 @@ enum di_err update_check_completeness(struct update *u, enum di_err earlier_err)
     }
     if (earlier_err != DI_OK)
         return earlier_err;
+    if (u->write_err != DI_OK)
+        return update_fail(u, u->write_err, "cannot store files in", u->cfg->library, NULL, "");
     if (u->is_out_of_memory)
         return update_fail(u, DI_NOMEM, "cannot update", u->cfg->library, NULL, "");
     if (u->signed_list_error != NULL)

@@ -96,6 +96,7 @@ struct update {
     size_t source_text_count;
 
     struct update_progress progress;
+    enum di_err write_err; /* set if the disk has failed to write a file; the others are stored */
 
     struct sums *signed_list;      /* the source's valid signed list, by any signer; or NULL */
     const char *signed_list_error; /* why --trust rejects the source's list, or NULL */

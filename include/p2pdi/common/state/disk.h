@@ -20,8 +20,13 @@ static inline bool disk_reports_changes(int dir_fd)
  * DI_IO, DI_NO_SPACE and DI_READ_ONLY mean that data was not written; errno has the cause.
  */
 enum di_err disk_sync(int fd, int (*sync_fn)(int fd), bool *is_unsure);
-/* The two halves of disk_sync, for many files on one disk: submit each file, then flush once. */
-enum di_err disk_submit(int fd, int (*sync_fn)(int fd), bool *is_unsure);
+/*
+ * The three steps of disk_sync for `count` files on one disk. disk_write_batch syncs the whole file
+ * system if that pays, and returns whether it has done so without an error. The caller then passes
+ * that result to disk_confirm_write for each file, and finally calls disk_flush once.
+ */
+bool disk_write_batch(int dir_fd, size_t count);
+enum di_err disk_confirm_write(int fd, bool is_batch_written, bool *is_unsure);
 enum di_err disk_flush(int fd, bool *is_unsure);
 #define DISK_NO_SYNC_TEXT                                                                          \
     "this disk does not support syncing, so documents may be lost in a power failure"

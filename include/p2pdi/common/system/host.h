@@ -42,8 +42,9 @@ extern char **environ;
 
 enum disk_kind {
     DISK_LOCAL,
-    DISK_MEMORY, /* lost when the machine restarts (tmpfs) */
-    DISK_SIMPLE, /* no owners, modes or stable inode numbers (vfat, exFAT) */
+    DISK_STACKED, /* local, but only fsync and fdatasync report a failed write (overlayfs) */
+    DISK_MEMORY,  /* lost when the machine restarts (tmpfs) */
+    DISK_SIMPLE,  /* no owners, modes or stable inode numbers (vfat, exFAT) */
     /*
      * Another program or machine manages the files (FUSE, 9p). inotify misses changes made there,
      * and syncfs may do nothing. Unknown file systems also count as foreign.

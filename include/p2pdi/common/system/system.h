@@ -108,6 +108,8 @@ FILE *system_scratch_file(void);
 int system_sync_disk(int fd);
 /* Starts writing a file's dirty pages to disk. */
 int system_write_back(int fd);
+/* Fails if a write-back of the file has failed. Starts no write, and does not flush the drive. */
+int system_check_write_back(int fd);
 
 /*
  * Can the system report file changes and open writers? If not, the functions below fail with
