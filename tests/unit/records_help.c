@@ -92,3 +92,14 @@ void records_keep_one(uint32_t peer)
     assert_int_equal(records_put(s, &r), DI_OK);
     record_store_close(s);
 }
+
+int64_t records_stored_expiry_s(sqlite3 *db)
+{
+    sqlite3_stmt *stmt = NULL;
+    assert_int_equal(sqlite3_prepare_v2(db, "SELECT expires_s FROM peer", -1, &stmt, NULL),
+                     SQLITE_OK);
+    assert_int_equal(sqlite3_step(stmt), SQLITE_ROW);
+    int64_t expires_s = sqlite3_column_int64(stmt, 0);
+    sqlite3_finalize(stmt);
+    return expires_s;
+}

@@ -58,6 +58,26 @@ TEST_RS(after_a_restart_the_ttl_counts_from_the_last_renewal)
     }
 }
 
+TEST_RS(a_renewal_without_a_tether_survives_a_crash)
+{
+    static const char *const methods[] = {"KEEP-ALIVE", "PQUERY"};
+    const uint64_t cookie = join();
+    char path[128];
+    sqlite3 *db = NULL;
+
+    (void)snprintf(path, sizeof(path), "%s/records.db", dir);
+    assert_int_equal(sqlite3_open_v2(path, &db, SQLITE_OPEN_READONLY, NULL), SQLITE_OK);
+    assert_int_equal(sqlite3_busy_timeout(db, 10000), SQLITE_OK);
+    for (int i = 0; i < 2; i++) {
+        skipped_s += 3000;
+        const int64_t expiry_s = clock_wall_s() + PEER_TTL_S;
+
+        assert_in_range(ask_anew(methods[i], cookie, ""), 200, 204);
+        WAIT_UNTIL(records_stored_expiry_s(db) >= expiry_s - 1);
+    }
+    sqlite3_close(db);
+}
+
 static void restart_after(int64_t downtime_s)
 {
     rs_stop(rs);
