@@ -18,6 +18,10 @@ rm 'my papers'/{thesis.txt,docs/notes.md}
 run_make uninstall DESTDIR="$work" DOCDIR='/my papers'
 [[ ! -e 'my papers' ]] || fail 'the empty directories stay'
 
+# Apple's make is told what to use instead.
+! env -i PATH="$PATH" make -C tree MAKE_VERSION=3.81 help >make.log 2>&1 || fail 'make 3.81 is accepted'
+has make.log gmake
+
 "$checkout/contrib/check-compiler" cc || { echo 'the remaining steps need a cc that can build p2pdi' && exit 77; }
 links() { run_make -n build/release/tests/unit/common/test_buf CONF_TEST_LD=-fuse-ld=gold "$@"; }
 links
@@ -68,9 +72,11 @@ run_make -n CPPFLAGS=--no-such-flag build/release/src/front/cli/main.o
 # shellcheck disable=SC2016 # for that script
 printf '#!/bin/sh\nprintf "%%s\\n" "$@" >"%s/arguments"\nexit 1\n' "$work" >only/sudo
 chmod +x only/sudo
-! env -i PATH="$work/only:$PATH" CC=new-cc make -C tree install AS_OWNER=sudo "CFLAGS=-O3 -DNAME='a b'" >make.log 2>&1 ||
-    fail 'make install ignores a failed build'
-has arguments CC=new-cc "CFLAGS=-O3 -DNAME='a b'"
+# shellcheck disable=SC2016 # for the linker
+rpath='LDFLAGS=-Wl,-rpath,\$$ORIGIN/../lib'
+! env -i PATH="$work/only:$PATH" CC=new-cc make -C tree install AS_OWNER=sudo "CFLAGS=-O3 -DNAME='a b'" "$rpath" \
+    >make.log 2>&1 || fail 'make install ignores a failed build'
+has arguments CC=new-cc "CFLAGS=-O3 -DNAME='a b'" "$rpath"
 
 # With sources from the future, make asks the compiler once, and goes on. A second time ends the endless loop.
 mkdir -p future/contrib
