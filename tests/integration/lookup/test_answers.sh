@@ -72,6 +72,7 @@ from=(--share full.rfcs)
 asks
 start_peer full
 offer full 6
+indexed "$at"
 from=()
 asks
 

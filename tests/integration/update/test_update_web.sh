@@ -26,7 +26,7 @@ is_whole a
 # A site that has no texts in that place is not asked for them all.
 mkdir site/flat
 { index 01/02/2020 && printf '%s A Title. A. Author. May 2019. (Format: TXT) (Status: UNKNOWN)\n\n' {9001..9200}; } >site/flat/rfc-index.txt
-update 1 flat --from https://mirror.example/flat
+patience=$((5 * patience)) update 1 flat --from https://mirror.example/flat # starts curl 200 times
 has update.err SITE/rfc/rfc8609.txt
 (($(grep -c /rfc/ requests.log) < 200 && $(grep -vc /rfc/ requests.log) < 200)) || fail "it asked for all texts"
 

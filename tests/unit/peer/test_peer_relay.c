@@ -484,10 +484,11 @@ TEST_WITH(news_are_numbers_unless_they_need_more, world_setup, world_teardown)
     forget_trace(&watcher);
     assert_int_equal(node_get(&other, 1, NULL).done_count, 1);
     assert_int_equal(await_news(&watcher, &other, 1, true), size);
-    assert_false(has_traced(&watcher, "Delta: yes"));
+    assert_false(has_traced(&watcher, "<<RFC\tTitle"));
 
     node_write(&other, 2, 77, (size_t)10 * TEXT_SIZE); /* another edition than the known one */
     assert_true(await_news(&watcher, &other, 2, true) > 2 * size);
+    assert_true(has_traced(&watcher, "<<RFC\tTitle"));
     node_write(&other, 4, 4, TEXT_SIZE); /* none is known */
     (void)await_news(&watcher, &other, 4, true);
     snprintf(path, sizeof path, "%s/rfc1.txt", other.dir);
