@@ -223,19 +223,13 @@ enum di_err remote_text_fetch(struct oneshot *client, struct lookup_cache *cache
                               const struct wire_index_row *offers, size_t count,
                               int64_t deadline_us, struct buf *out);
 
-/* ---- lookup_cache.c, cached_comparisons.c ------------------------------------------------------ */
+/* ---- lookup_cache.c -------------------------------------------------------------------------- */
 
 /* Copies an entry into the empty `out`. Returns false if there is none, or if `cache` is NULL. */
 bool lookup_cache_get(struct lookup_cache *cache, const struct sha256 *key, struct buf *out);
 /* Stores a copy of `value`, unless `cache` is NULL or has no room, or `value` has an error. */
 void lookup_cache_put(struct lookup_cache *cache, const struct sha256 *key,
                       const struct buf *value);
-/* Like rfc_findings_add for doc->notes, which must have no findings, but uses the cache. */
-enum di_err lookup_add_findings(struct lookup *c, struct lookup_rfc *doc, unsigned kinds,
-                                rfc_read_fn *read, void *arg);
-/* Like rfc_diff_make for doc->diff, but uses the cache. */
-enum di_err lookup_make_diff(struct lookup *c, struct lookup_rfc *doc,
-                             const struct rfc_relatives *replacers, rfc_read_fn *read, void *arg);
 
 /* ---- lookup_metadata.c, lookup_authors.c ------------------------------------------------------ */
 

@@ -59,7 +59,6 @@ struct lookup_library *lookup_select_for_rfc(struct lookup *c, uint32_t rfc)
 /* ---- cards ----------------------------------------------------------------------------------- */
 
 struct cards_query {
-    bool has_index; /* the library whose cards are being visited has an rfc-index.txt */
     const struct number_set *rfcs;
     lookup_card_fn *visit;
     void *arg;
@@ -70,11 +69,9 @@ struct cards_query {
 static bool forward_card(void *arg, const struct card_brief *card)
 {
     struct cards_query *q = arg;
-    struct card_brief marked = *card;
-    marked.is_from_index = q->has_index && card->year != 0;
     q->has_card = true;
     q->next_rfc = card->rfc + 1;
-    q->is_done = !q->visit(q->arg, &marked) && q->rfcs == NULL;
+    q->is_done = !q->visit(q->arg, card) && q->rfcs == NULL;
     return false;
 }
 
@@ -88,7 +85,6 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     struct cards *both[] = {c->current_library->sources.cards, other->sources.cards};
     struct number_set texts = {0};
     const struct number_set *rfcs = q->rfcs != NULL ? q->rfcs : &texts;
-    const bool has_index = both[0] != NULL && cards_index_date_s(both[0]) != 0;
     for (size_t k = 0; k < 2; k++) {
         if (q->rfcs == NULL)
             cards_list_texts(both[k], &texts);
@@ -97,11 +93,9 @@ static enum di_err query_cards(struct lookup *c, void *arg)
     for (size_t i = number_set_lower_bound(rfcs, q->next_rfc); i < rfcs->count && !q->is_done;
          i++) {
         q->has_card = false;
-        for (size_t k = 0; k < 2 && !q->has_card; k++) {
-            q->has_index = has_index && k == 0;
+        for (size_t k = 0; k < 2 && !q->has_card; k++)
             if (both[k] != NULL)
                 cards_each(both[k], rfcs->numbers[i], rfcs->numbers[i], forward_card, q);
-        }
     }
     for (size_t k = 0; k < 2; k++)
         cards_batch_reads(both[k], false);

@@ -138,6 +138,36 @@ static void add_relatives(struct number_set *to, const struct rfc_relatives *mor
         (void)number_set_add(to, more->rfcs[i]);
 }
 
+/* Does a local library, or a peer that has just sent notes, have an rfc-index.txt? */
+static bool is_any_rfc_index_known(const struct lookup *c)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(c->libraries); i++)
+        if (lookup_has_rfc_index(&c->libraries[i]))
+            return true;
+    return c->gap_flags->peer_index_date_s != 0;
+}
+
+/* Looks up the standing of each reference, for info that came without the lineage of an index. */
+static enum di_err add_obsolete_references(struct lookup *c, struct lookup_rfc *doc)
+{
+    const struct number_set *lists = doc->info.related_rfcs;
+    struct number_set all = {0};
+    enum di_err err = DI_OK;
+    number_set_add_all(&all, &lists[INFO_NORMATIVE]);
+    number_set_add_all(&all, &lists[INFO_INFORMATIVE]);
+    number_set_add_all(&all, &lists[INFO_UNDIVIDED]);
+    lookup_expect(c, LOOKUP_EXPECT_STANDING, all.numbers, all.count);
+    for (size_t i = 0; i < all.count && err == DI_OK; i++) {
+        struct rfc_notes notes = {0};
+        err = lookup_find_standing(c, all.numbers[i], &notes);
+        if (rfc_notes_standing(&notes) == RFC_STANDING_OBSOLETE)
+            (void)number_set_add(&doc->info.obsolete_references, all.numbers[i]);
+        rfc_notes_fini(&notes);
+    }
+    number_set_fini(&all);
+    return err;
+}
+
 /*
  * Determines whether the RFC is obsolete or updated. The holders that sent the info may not have
  * rfc-index.txt, so this also uses the notes, which any peer can send.
@@ -153,6 +183,9 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
         doc->loaded_parts |= LOOKUP_NOTES;
         err = add_notes(c, doc);
     }
+    if (err == DI_OK && (doc->loaded_parts & LOOKUP_OBSOLETE_REFERENCES) != 0 &&
+        !info->has_rfc_index && is_any_rfc_index_known(c))
+        err = add_obsolete_references(c, doc);
     if (!info->has_rfc_index && doc->notes.has_index) {
         number_set_fini(&lists[INFO_CURRENT]);
         add_relatives(&lists[INFO_CURRENT], &doc->notes.current_replacements);
@@ -248,7 +281,7 @@ static enum di_err add_findings(struct lookup *c, struct lookup_rfc *doc)
                            doc->notes.current_replacements.count);
     enum di_err err = kinds & RFC_FINDING_UPDATE ? download_updating_rfcs(&f, &doc->notes) : DI_OK;
     if (err == DI_OK)
-        err = lookup_add_findings(c, doc, kinds, read_later_text, &f);
+        err = rfc_findings_add(&doc->notes, doc->shown_text, kinds, read_later_text, &f);
     return err;
 }
 
@@ -320,8 +353,8 @@ static enum di_err add_diff(struct lookup *c, struct lookup_rfc *doc)
     expect_later_texts(c, texts.numbers, texts.count);
     number_set_fini(&texts);
     if (err == DI_OK)
-        err = lookup_make_diff(c, doc, &replacers, read_later_text,
-                               &(struct later_texts){.lookup = c});
+        err = rfc_diff_make(&doc->diff_request, doc->shown_text, &doc->notes, &replacers,
+                            read_later_text, &(struct later_texts){.lookup = c}, &doc->diff);
     for (size_t i = 0; i < later->count && doc->diff.count > 0 && err == DI_OK; i++)
         if (draft_text(later->rfcs[i]) == NULL)
             err = add_diff_standing(c, later->rfcs[i], &doc->diff);
@@ -455,6 +488,7 @@ static const struct part_step {
     {LOOKUP_FINDINGS, LOOKUP_NOTES, add_findings, NULL},
     {LOOKUP_CACHED_FINDINGS, LOOKUP_INFO, add_cached_findings, NULL},
     {LOOKUP_CHANGES, LOOKUP_INFO | LOOKUP_CONTENTS, add_changes, NULL},
+    {LOOKUP_OBSOLETE_REFERENCES, LOOKUP_INFO | LOOKUP_CONTENTS, NULL, add_obsolete_references},
     {LOOKUP_DIFF, LOOKUP_BYTES | LOOKUP_TEXT | LOOKUP_NOTES, add_diff, add_diff},
     {LOOKUP_GRAMMAR, LOOKUP_NOTES, add_grammar, add_grammar},
 };

@@ -232,6 +232,16 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
     number_set_fini(&held);
 }
 
+static void mark_obsolete_references(struct rfc_info *info, const struct lineage *lineage)
+{
+    for (size_t k = 0; k < ARRAY_COUNT(reference_lists); k++) {
+        const struct number_set *list = &info->related_rfcs[reference_lists[k]];
+        for (size_t i = 0; i < list->count; i++)
+            if (lineage_is_obsolete(lineage, list->numbers[i]))
+                (void)number_set_add(&info->obsolete_references, list->numbers[i]);
+    }
+}
+
 enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
                                    struct rfc_info *out)
 {
@@ -248,6 +258,7 @@ enum di_err search_gather_rfc_info(const struct search_sources *s, uint32_t rfc,
         err = search_sources_status(s);
     if (err == DI_OK && s->peers != NULL)
         add_peer_info(s, out, &lineage);
+    mark_obsolete_references(out, &lineage);
     lineage_fini(&lineage);
     bool is_known = out->has_text || out->card.title[0] != '\0' || out->erratum_count > 0;
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++) {

@@ -144,7 +144,11 @@ enum di_err stored_pages_fill(struct stored_pages *s, const struct page_plan *pl
     for (size_t i = 0; i < plan->count; i++)
         if (!is_stored(s, plan->kind, plan->rfcs[i]))
             missing.rfcs[missing.count++] = plan->rfcs[i];
-    /* A peer need not support batches, and for a few pages the attempt is not worth a round trip. */
+    /*
+     * A batch fails if its response would exceed PAGE_RESPONSE_MAX, as it can with many errata, or
+     * if the peer does not support batches. Single pages then still work. For a few pages, the
+     * attempt is not worth a round trip.
+     */
     if (plan->kind == PAGE_KIND_NOTES && missing.count > FEW_PAGES && !s->has_batch_failed) {
         const enum di_err err = fetch_notes_batch(s, &missing, client, peer, deadline_us);
         if (err == DI_BUSY || err == DI_TIMEOUT || err == DI_CANCELLED ||

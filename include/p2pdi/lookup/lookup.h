@@ -126,6 +126,8 @@ enum lookup_part {
     LOOKUP_DIFF = 1 << 12,     /* the comparison in diff_request; reads the later RFCs */
     LOOKUP_GRAMMAR = 1 << 13,  /* the ABNF rules; reads the RFCs that they are imported from */
     LOOKUP_STANDING = 1 << 14, /* in `notes`, at least the year and the current replacements */
+    /* Completes info.obsolete_references if the info came without an rfc-index.txt. */
+    LOOKUP_OBSOLETE_REFERENCES = 1 << 15,
     LOOKUP_FINDINGS = LOOKUP_SUCCESSORS | LOOKUP_UPDATES,
 
     /*
@@ -133,9 +135,9 @@ enum lookup_part {
      * Once an announced RFC needs the peers, the same requests cover a batch of the others. To
      * announce LOOKUP_SUCCESSORS, the standing is looked up, so announce that for all RFCs first.
      */
-    LOOKUP_ANNOUNCE = 1 << 15,
+    LOOKUP_ANNOUNCE = 1 << 16,
     /* The caller will wait for the user: close all connections, and forget the peers' responses. */
-    LOOKUP_THEN_IDLE = 1 << 16
+    LOOKUP_THEN_IDLE = 1 << 17
 };
 
 /* Whether the signed list allows an RFC; set when its text could not be fetched. */

@@ -1,7 +1,6 @@
 /*
- * Lets a process that runs many lookups reuse the texts that they have downloaded, and the
- * comparisons that they have computed. Each lookup still asks the peers which edition they offer,
- * and applies the signed list. It uses an entry only if the SHA-256 of each text is unchanged.
+ * Lets a process that runs many lookups reuse the texts that they have downloaded. Each lookup
+ * still asks the peers which edition they offer, and applies the signed list.
  */
 #ifndef P2PDI_LOOKUP_LOOKUP_CACHE_H
 #define P2PDI_LOOKUP_LOOKUP_CACHE_H

@@ -150,6 +150,7 @@ void rfc_info_fini(struct rfc_info *info)
 {
     for (enum info_list l = 0; l < INFO_LIST_COUNT; l++)
         number_set_fini(&info->related_rfcs[l]);
+    number_set_fini(&info->obsolete_references);
     free(info->sections);
     free(info->errata);
     memset(info, 0, sizeof *info);

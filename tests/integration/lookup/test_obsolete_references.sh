@@ -28,8 +28,34 @@ start_peer a
 offer a 21
 indexed "$at"
 mkdir empty
-expect 0 far info 101-120 --share empty --rs "$rs"
-for name in own far; do
+expect 0 far info 101-120 --share empty --rs "$rs" --trace
+has far.err 'GET /holdings.json'
+has_not far.err 'GET /cards.json' 'GET /notes.json'
+say a quit
+ended a 0
+
+# The holder has no index, and the peer with the index does not search.
+mkdir b.rfcs c.rfcs
+cp a.rfcs/rfc1*.txt b.rfcs
+cp a.rfcs/rfc-index.txt c.rfcs
+start_peer b
+offer b 21
+indexed "$at"
+start_peer c --search=no
+offer c 0
+expect 0 split info 101-120 --share empty --rs "$rs"
+say b quit
+say c quit
+ended b 0
+ended c 0
+
+# The texts are newer than the index, which is in the other library.
+expect 0 remember update --from a.rfcs --share remembered 121
+mkdir project
+cp -r b.rfcs project/rfcs
+(cd project && expect 0 "$work/second" info 101-120 --rs "$rs")
+
+for name in own far split second; do
     for row in 'Normative     10 (obsolete), 30' 'Informative   20 (obsolete)'; do
         [[ $(grep -cxF "$row" $name.log) == 20 ]] || fail "$name: not every RFC has '$row': $(cat $name.log)"
     done

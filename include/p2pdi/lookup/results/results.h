@@ -64,7 +64,8 @@ struct info_changes {
 struct rfc_info {
     struct rfc_card card; /* its relatives may be incomplete; use related_rfcs */
     struct number_set related_rfcs[INFO_LIST_COUNT];
-    bool has_text;     /* false: sections and references are not known */
+    struct number_set obsolete_references; /* derived from the lineage; not sent to peers */
+    bool has_text;                         /* false: sections and references are not known */
     bool has_errata;   /* false: errata may be missing, as errata.json is absent or damaged */
     bool is_truncated; /* the text is too long: later sections and references are missing */
     bool is_unchecked; /* with --trust: not fully verified by the signed list */
