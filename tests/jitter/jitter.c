@@ -4,6 +4,9 @@
  *
  * A stall lasts up to MS, and half of all stalls last less than an eighth of that. Afterwards the
  * thread runs freely for so long that it loses at most PERCENT of its time.
+ *
+ * JITTER=MS,PERCENT,NAME... stalls only the threads whose names begin with a NAME, but for the full
+ * MS and at every opportunity. That finds a test which assumes that such a thread has finished.
  */
 #undef _FORTIFY_SOURCE /* it would define some of the functions below */
 
@@ -16,11 +19,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
 
 #define CALLS_PER_STALL 40
+#define THREAD_NAME_SIZE 16
 
 /* The programs whose threads are stalled, by the beginning of their names. */
 static const char *const programs[] = {"p2pdi", "test_", "tool_", "python"};
@@ -28,6 +33,7 @@ static const char *const programs[] = {"p2pdi", "test_", "tool_", "python"};
 /* These are set before main. A shell is stalled only before it starts a program. */
 static bool stalls_calls, stalls_forks;
 static long longest_ms, percent;
+static const char *chosen_threads; /* each name follows a comma; NULL: all threads */
 
 static thread_local struct {
     bool is_seeded;
@@ -73,12 +79,26 @@ static double draw(void)
     return (double)rand_r(&thread.seed) / RAND_MAX;
 }
 
+static bool is_chosen_thread(void)
+{
+    char name[THREAD_NAME_SIZE] = "";
+
+    (void)prctl(PR_GET_NAME, name);
+    for (const char *comma = chosen_threads; comma != NULL; comma = strchr(comma + 1, ',')) {
+        if (strncmp(name, comma + 1, strcspn(comma + 1, ",")) == 0)
+            return true;
+    }
+    return false;
+}
+
 static void maybe_stall(void)
 {
-    if (draw() * CALLS_PER_STALL >= 1 || clock_us() < thread.free_until_us)
+    if (chosen_threads == NULL && draw() * CALLS_PER_STALL >= 1)
+        return;
+    if (clock_us() < thread.free_until_us || (chosen_threads != NULL && !is_chosen_thread()))
         return;
     const int errnum = errno;
-    const double share = draw();
+    const double share = chosen_threads != NULL ? 1 : draw();
     const int64_t stall_us = (int64_t)(share * share * share * 1000 * (double)longest_ms);
     const struct timespec stall = {(time_t)(stall_us / 1000000), (long)(stall_us % 1000000) * 1000};
     int cancel_state = 0;
@@ -99,6 +119,7 @@ __attribute__((constructor)) static void read_setting(void)
         return;
     longest_ms = strtol(setting, NULL, 10);
     percent = strtol(strchr(setting, ',') + 1, NULL, 10);
+    chosen_threads = strchr(strchr(setting, ',') + 1, ',');
     if (longest_ms <= 0 || percent <= 0)
         return;
     for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
