@@ -1,7 +1,8 @@
 #!/bin/bash
 # One bad file costs `update` only that file, whatever the source is and wherever the file comes in the order.
+here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/integration/helpers/rfc_site.sh
-source "$(dirname "$0")/../helpers/rfc_site.sh"
+source "$here/../helpers/rfc_site.sh"
 
 P2PDI=$(respecting_modes)
 
@@ -76,6 +77,17 @@ web busy the site is busy
 web irreplaceable it cannot be stored in the library
 END
 for row in "${rows[@]}"; do wait "$row"; done
+
+# The disk may also fail to write files that rsync or curl have downloaded.
+cc -std=c23 -D_GNU_SOURCE -shared -fPIC -o bad_block.so "$here/../helpers/preload/bad_block.c"
+for from in rsync://127.0.0.1:8873/site/rfc https://mirror.example; do
+    name=worn-${from%%:*}
+    ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 LD_PRELOAD="$work/bad_block.so ${LD_PRELOAD-}" \
+        expect 6 worn update --from $from --share "$name" --search=no
+    has worn.err 'rfc8625.txt was rejected: it cannot be stored' '3 rejected'
+    [[ $(echo "$name"/rfc86?5.txt) == *'?'* ]] || fail "$name has a file that the disk has failed to write"
+    diff -x .p2pdi -x 'rfc86?5.txt' -x rfc-index.txt -x errata.json site/rfc "$name"
+done
 
 # A full disk, or a library that cannot be written, stops the update and is not blamed on a file.
 mkdir -p small closed/.p2pdi/incoming
