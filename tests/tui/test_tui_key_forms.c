@@ -77,8 +77,31 @@ static void expect_all(void)
             bytes += len + 1;
         }
     }
+    expect(ESC "OS", 3, '-', -1); /* the minus of PuTTY's keypad */
     expect(ESC "D", 2, KEY_ESC, 'D');
     expect(ESC ESC "[A", 4, KEY_ESC, KEY_UP);
+}
+
+TEST(the_wait_for_the_rest_of_a_key_follows_escdelay)
+{
+    static const struct {
+        const char *value;
+        int least_ms, most_ms;
+    } cases[] = {{"700", 700, 700}, {"0", 0, 0}, {"", 60, 300}, {"soon", 60, 300}};
+
+    setenv("TERM", "xterm", 1);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        char why[DI_WHY_SIZE];
+
+        master = vt_terminal(24, 80, &slave);
+        setenv("ESCDELAY", cases[i].value, 1);
+        assert_int_equal(terminal_start(slave, slave, why), DI_OK);
+        assert_in_range(get_escdelay(), cases[i].least_ms, cases[i].most_ms);
+        terminal_end();
+        close(slave);
+        close(master);
+    }
+    unsetenv("ESCDELAY");
 }
 
 TEST(each_form_means_its_key_with_each_term)

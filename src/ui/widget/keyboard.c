@@ -13,9 +13,11 @@
 #include "p2pdi/ui/widget/terminal.h"
 
 #include <langinfo.h>
+#include <stdlib.h>
 #include <string.h>
 
-#define ESCAPE_DELAY_MS 20
+#define ESCAPE_DELAY_MS 100    /* the wait for the byte after Esc, unless ESCDELAY is set */
+#define BURST_DELAY_MS 20      /* the wait within a sequence whose bytes could also be typed text */
 #define SEQUENCE_DELAY_MS 1000 /* a slow connection may split an escape sequence */
 #define LOOKAHEAD_MAX 64
 #define EXTENDED_KEYS_MAX 512
@@ -53,6 +55,7 @@ const struct key_sequences terminal_key_sequences[] = {
     {KEY_WORD_LEFT, {"\033[1;3D", "\033[1;5D", "\033[1;9D", "\033[5D", "\033Od"}},
     {KEY_WORD_RIGHT, {"\033[1;3C", "\033[1;5C", "\033[1;9C", "\033[5C", "\033Oc"}},
     {KEY_WORD_DELETE, {"\033[3;3~", "\033[3;5~", "\033[3;9~", "\033[3^"}},
+    {'-', {"\033OS"}}, /* the minus of PuTTY's numeric keypad */
     {KEY_PASTE_BEGIN, {"\033[200~"}},
     {KEY_PASTE_END, {"\033[201~"}},
     {0},
@@ -87,6 +90,15 @@ static bool expects_utf8(void)
            strstr(name, "ASCII") != NULL;
 }
 
+static int escape_delay_ms(void)
+{
+    const char *text = getenv("ESCDELAY");
+    uint32_t ms = 0;
+
+    return text != NULL && text_parse_u32(slice_of(text), INT32_MAX, &ms) ? (int)ms
+                                                                          : ESCAPE_DELAY_MS;
+}
+
 void keyboard_start(WINDOW *window, FILE *in)
 {
     self.window = window;
@@ -94,7 +106,7 @@ void keyboard_start(WINDOW *window, FILE *in)
     self.count = 0;
     self.key_after_esc = 0;
     self.reads_utf8 = expects_utf8();
-    set_escdelay(ESCAPE_DELAY_MS);
+    set_escdelay(escape_delay_ms());
     keypad(window, TRUE);
     keyok(KEY_MOUSE, FALSE);
     define_keys();
@@ -209,7 +221,7 @@ static size_t measure_sequence(void)
         if (at == LOOKAHEAD_MAX) /* too long to be typed text: keep only its end */
             at = --self.count;
         const int key =
-            peek_key(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
+            peek_key(at, kind == '[' || kind == 'O' ? SEQUENCE_DELAY_MS : BURST_DELAY_MS);
 
         if (ends_sequence(kind, last, key))
             return at + 1;
@@ -230,7 +242,7 @@ static bool read_mouse_press(size_t length)
     if (self.lookahead[1].key != '[' || self.lookahead[length - 1].key != 'M')
         return false;
     if (length == 3) {
-        wtimeout(self.window, self.has_mouse ? SEQUENCE_DELAY_MS : ESCAPE_DELAY_MS);
+        wtimeout(self.window, self.has_mouse ? SEQUENCE_DELAY_MS : BURST_DELAY_MS);
         for (size_t i = 0; i < 3; i++) {
             /* Raw bytes, which must not be decoded as UTF-8. */
             const int byte = wgetch(self.window);
