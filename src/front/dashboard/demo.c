@@ -43,31 +43,10 @@ struct demo_run {
     /* The fields below are guarded by screen.lock. */
     struct traffic_sample samples[RATE_SAMPLES]; /* a ring buffer of the latest samples */
     size_t sample_count;                         /* the number of samples taken in this run */
-    /* KEPT_RUN, once a later run has begun. */
-    struct rows kept_transfers;
-    enum experiment_task kept_task;
-    int64_t kept_start_us;
+    enum experiment_task kept_task; /* the task of KEPT_RUN, or of the last run before it */
 };
 
 /* ---- experiment thread ----------------------------------------------------------------------- */
-
-/* Exchanges the run whose curves are shown with the kept one. */
-static void swap_kept_run_locked(struct demo_run *d)
-{
-    struct snap_content *c = &d->screen.board.content;
-    const struct rows transfers = c->transfers;
-    const enum experiment_task task = c->demo.task;
-    const int64_t start_us = c->peer.job_start_us;
-
-    lock_assert_held(&d->screen.lock);
-    c->transfers = d->kept_transfers;
-    c->transfers.version = transfers.version + 1; /* a version must never repeat */
-    c->demo.task = d->kept_task;
-    c->peer.job_start_us = d->kept_start_us;
-    d->kept_transfers = transfers;
-    d->kept_task = task;
-    d->kept_start_us = start_us;
-}
 
 /* Clears the snapshot builder for a new run, but keeps the durations of earlier runs. */
 static void begin_run_locked(struct demo_run *d, const struct experiment_progress *p)
@@ -75,8 +54,8 @@ static void begin_run_locked(struct demo_run *d, const struct experiment_progres
     struct snap_demo *s = &d->screen.board.content.demo;
 
     lock_assert_held(&d->screen.lock);
-    if (s->run_number == KEPT_RUN)
-        swap_kept_run_locked(d);
+    if (p->run_number <= KEPT_RUN)
+        d->kept_task = p->task;
     rows_clear(&d->screen.board.content.transfers);
     d->screen.board.content.peer.job_start_us = 0;
     memset(s->peer, 0, sizeof(s->peer));
@@ -173,6 +152,26 @@ static void on_progress(void *arg, const struct experiment_progress *p)
     lock_release(&d->screen.lock);
 }
 
+/*
+ * Plots the kept run from its results, which record when each document arrived. The progress
+ * reports count documents only when they are saved, in batches.
+ */
+static void show_kept_run_locked(struct demo_run *d)
+{
+    struct snap_content *c = &d->screen.board.content;
+    const struct experiment_run *run = d->out->runs[d->kept_task];
+
+    lock_assert_held(&d->screen.lock);
+    if (run == NULL)
+        return;
+    c->demo.task = d->kept_task;
+    rows_clear(&c->transfers);
+    for (size_t i = 0; i < d->out->peer_count; i++)
+        for (size_t k = 0; k < run->peer[i].file_count; k++)
+            add_documents_locked(d, i, 1,
+                                 c->peer.job_start_us + run->peer[i].files[k].verified_at_us);
+}
+
 static void experiment_main(void *arg)
 {
     struct demo_run *d = arg;
@@ -188,8 +187,8 @@ static void experiment_main(void *arg)
     struct snap_demo *s = &d->screen.board.content.demo;
     if (stays_open)
         s->comparison = shared_text_new(buf_slice(&text));
-    if (stays_open && s->run_number > KEPT_RUN)
-        swap_kept_run_locked(d);
+    if (stays_open)
+        show_kept_run_locked(d);
     /* The bars get the report's times, which are more exact than those of the progress. */
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++)
         if (d->out->runs[t] != NULL)
@@ -227,7 +226,6 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
     d->kind = kind;
     d->out = out;
     d->why = why;
-    rows_init(&d->kept_transfers, &snap_transfer_type);
     tui.should_continue = should_continue;
     (void)wake_fd_open(&d->interrupt);
     experiment_set_observer(runner, d->interrupt.fd, on_progress, d);
@@ -250,7 +248,6 @@ enum di_err demo_show(struct experiment_runner *runner, enum demo_kind kind, str
             err = d->err;
     }
     top_screen_fini(&d->screen);
-    rows_fini(&d->kept_transfers);
     wake_fd_close(d->interrupt);
     free(d);
     return err;
