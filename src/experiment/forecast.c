@@ -19,13 +19,12 @@ static int64_t sum_bounds(const struct experiment_config *cfg, const struct docu
                           const struct experiment *e, uint64_t size_bytes)
 {
     uint64_t share_bytes[EXPERIMENT_PEERS_MAX] = {0};
-    const unsigned task_mask = experiment_runnable_tasks(e, cfg->task_mask);
     int64_t us = 0;
 
     for (size_t i = 0; i < docs->count; i++)
         share_bytes[i / docs->group_size] += size_bytes != 0 ? size_bytes : docs->list[i].bytes;
     for (enum experiment_task t = 0; t < EXPERIMENT_TASKS; t++) {
-        if ((task_mask & EXPERIMENT_BIT(t)) != 0)
+        if ((cfg->task_mask & EXPERIMENT_BIT(t)) != 0)
             us += bound_predict_us(e, t, share_bytes);
     }
     return us * (int64_t)cfg->repeat_count;

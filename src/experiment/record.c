@@ -270,11 +270,12 @@ static bool read_trace(const struct run *r, size_t document)
     return is_complete;
 }
 
+/* Returns the smallest document in P0's share, since P0 may not pass on the others. */
 static size_t smallest_document(const struct documents *d)
 {
     size_t smallest = 0;
 
-    for (size_t i = 1; i < d->count; i++)
+    for (size_t i = 1; i < d->group_size; i++)
         if (d->list[i].bytes < d->list[smallest].bytes)
             smallest = i;
     return smallest;

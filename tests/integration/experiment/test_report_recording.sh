@@ -41,6 +41,13 @@ echo 'P0 loses its limit, so the recording does not take long'
 LD_PRELOAD=$preload PEER_LOGS=$work/logs expect 0 slow "${small[@]}" --rfcs rfcs --up 5k --out slow
 [[ $(grep -la 'limit up off' logs/* | wc -l) == 1 ]] || fail 'not exactly one peer lost its limit'
 
+echo 'P0 passes nothing on in the task distributed, and holds the smallest document with only some seeds'
+for rfc in 1 2; do document sizes "900$rfc" $((20 * rfc)); done
+for seed in 1 2 3; do
+    expect 0 shares experiment --peers 2 --files 1 --up 0 --task distributed --rfcs sizes --seed $seed --out shares
+    has shares/report.txt 'Protocol messages'
+done
+
 echo 'each request gets its own response, even if exchanges overlap'
 message() { printf '%s\n' "$1" && printf '   %s\n' "${@:2}" && echo; }
 ok='P2P-DI/1.0 200 OK'
@@ -71,6 +78,7 @@ echo 'a failed recording is stated, and the experiment is complete'
 while IFS='|' read -r script reason; do
     rm -rf failed
     extra "$script" expect 0 failed "${small[@]}" --out failed </dev/null
+    said failed.err "could not be recorded: ${reason%.}"
     for report in failed/report.txt failed/report.html; do
         said $report "could not be recorded: $reason"
         has_not $report P2P-DI incomplete:

@@ -41,7 +41,7 @@ void report_demo_summary(struct buf *out, const struct experiment *e, const char
 void report_csv_files(struct buf *out, const struct experiment *e);
 /*
  * Writes each peer's download time in microseconds, by holder. The header is
- * task,peer,P0..Pn,total,elapsed,own_total.
+ * task,peer,P0..Pn,total,elapsed,own_total. The cells add up to own_total; total includes waits.
  */
 void report_csv_matrix(struct buf *out, const struct experiment *e);
 /* Writes a row for each run, repeats included. Header: task,repeat,slowest_us */

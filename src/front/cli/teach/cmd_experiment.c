@@ -268,6 +268,14 @@ static enum cli_exit write_report(struct experiment_session *s, const struct exp
         return fail_report_write(s->events, why);
     events_info(s->events,
                 "saved the report, tables and plots in %s; open report.html to view them", dir);
+    if (x->recording != NULL && x->recording->failure[0] != '\0') {
+        char text[sizeof(x->recording->failure) + 80];
+
+        snprintf(text, sizeof(text),
+                 "the indexes and the protocol messages could not be recorded: %s",
+                 x->recording->failure);
+        events_notice(s->events, text);
+    }
     return CLI_EXIT_OK;
 }
 

@@ -134,6 +134,7 @@ def bound(run):
 
 
 def legends():
+    yield "The time of each document is in files.csv, which --out saves."
     if any(task in RUNS for task in WITH_SHARES):
         yield "In a distributed case, this includes the downloads of P0."
     for task, run in RUNS.items():
@@ -143,6 +144,11 @@ def legends():
             yield f"These results are from the median of {REPEATS} runs."
         if task != CENTRAL and PEERS <= 8:
             yield f"Columns P0 to P{PEERS - 1} break down the Sum by sending peer."
+        elif task != CENTRAL:
+            yield "The times for each sending peer are in matrix.csv, which --out saves."
+        if task in WITH_SHARES:
+            share = FILES // (PEERS - 1)
+            yield f"Each peer downloads {share} document{'s' if share > 1 else ''} from each of the others."
 
 
 def rows_of(first_headings):
