@@ -12,8 +12,8 @@ TEST(all_peers_and_their_timers_fit_beside_a_long_queue)
 {
     static const struct {
         int rows, cols, peers;
-        int other_lines; /* the frame, a line of uploads, and the titles if there is room */
-    } screens[] = {{24, 80, 5, 3}, {48, 160, 10, 4}};
+        int rfcs; /* rows of the RFC index */
+    } screens[] = {{24, 80, 5, 2}, {48, 160, 10, 3}};
     struct layout l;
 
     for (size_t i = 0; i < sizeof(screens) / sizeof(screens[0]); i++) {
@@ -26,8 +26,8 @@ TEST(all_peers_and_their_timers_fit_beside_a_long_queue)
 
         layout_peer(&l, screens[i].rows, screens[i].cols, &needs);
         assert_true(l.pane[PANE_PEERS].h >= peers + FRAME_AND_TITLES);
-        assert_true(l.pane[PANE_INDEX].h >= 3 + FRAME_AND_TITLES);
-        assert_true(l.pane[PANE_TRANSFERS].h >= peers + screens[i].other_lines);
+        assert_true(l.pane[PANE_INDEX].h >= screens[i].rfcs + FRAME_AND_TITLES);
+        assert_true(l.pane[PANE_TRANSFERS].h >= peers + FRAME_AND_TITLES + 1); /* 1: uploads */
     }
 }
 

@@ -52,7 +52,7 @@ TEST(a_whole_session)
         {0, "r", SHOWS, "registered  TTL"},
         {0, "p", SHOWS, "1 Peer index (1)"},
         {0, "1\r", SHOWS, ": 12 shown (12 known"},
-        {0, "\0332i", SHOWS, "(12 known, 0 here)"},
+        {0, "\0332i", SHOWS, "(12 known, 0 here)  library empty"},
         {0, "\\Number 7\r", SHOWS, "\\Number 7: 1"},
         {0, "d", SHOWS, "1 here"},
         {0, "\r", SHOWS, "The Title of Number 7"},
@@ -110,7 +110,8 @@ TEST(downloads_are_read_and_mistakes_explained)
         {0, NULL, SHOWS, "(12 known"},
         {0, "D", SHOWS, "12 here"},
         {0, NULL, SHOWS, " files, "}, /* the log has said all it has to say */
-        {0, "g\r", SHOWS, "See RFC 90002"},
+        {0, "4", SHOWS, " (127.0.0.1:"},
+        {0, "2g\r", SHOWS, "See RFC 90002"},
         {0, "\t\r", SHOWS, "The Title of Number 2"},
         {0, "\177", SHOWS, "The Title of Number 1"},
         {0, "qx:bogus\r4", SHOWS, "unknown batch command 'bogus'"},
@@ -121,6 +122,8 @@ TEST(downloads_are_read_and_mistakes_explained)
 
     start_all();
     vt_play(&peer, steps);
+    wait_logged("events, but not requests, are saved in ");
+    wait_logged("total: 10 RFCs, ");
     wait_logged("unknown batch command 'bogus'; try: ");
     wait_logged("hold ");
     wait_logged("wait (peers N");

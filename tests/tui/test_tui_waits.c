@@ -153,6 +153,21 @@ STAGE_TEST(the_latest_times_do_not_displace_a_download_without_a_holder)
     });
 }
 
+STAGE_TEST(the_totals_do_not_wait_for_a_holder_that_is_gone)
+{
+    start_two_holders("--manual");
+    stage_play((const struct stage_step[]){
+        {OTHER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90001 90002 90009" ENTER},
+        {TAKER, SOON, "90009 Sample *requested"},
+        {OTHER, KILL, ""},
+        {TAKER, HURRY, "90009 Sample *awaiting a holder"},
+        {TAKER, PRESS, "4\\total" ENTER},
+        {TAKER, HURRY, "total: 2 RFCs, 100 kB in *s from peer 1 "},
+        {0},
+    });
+}
+
 STAGE_TEST(an_empty_peer_list_is_stated)
 {
     stage_play((const struct stage_step[]){

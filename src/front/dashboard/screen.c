@@ -7,6 +7,7 @@
 #include "p2pdi/front/dashboard/screen.h"
 
 #include "p2pdi/front/batch/batch.h"
+#include "p2pdi/front/console/holder_totals.h"
 #include "p2pdi/front/console/log_file.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/search_worker.h"
@@ -19,6 +20,7 @@
 #include "p2pdi/common/base/user_text.h"
 #include "p2pdi/common/stats/snapshot.h"
 #include "p2pdi/common/system/host.h"
+#include "p2pdi/peer/download/download.h"
 #include "p2pdi/peer/view/view.h"
 #include "p2pdi/ui/tui/tui.h"
 #include "p2pdi/ui/widget/terminal.h"
@@ -88,8 +90,10 @@ void screen_on_event(void *arg, const struct peer_event *ev)
      * While no viewer is attached, keep start and done events out of the viewers' log: there may be
      * thousands, and the transfers table shows them.
      */
-    if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE))
+    if (!has_screen && (ev->kind == PEER_EV_START || ev->kind == PEER_EV_DONE)) {
+        events_count_silently(&s->viewer_events, ev);
         return;
+    }
     if (ev->kind == PEER_EV_COMPLETE && !peer_view_summarise_downloads(s->view, &shown))
         return;
     events_on_peer_event(s->is_hidden ? &s->viewer_events : s->events, &shown);
@@ -145,7 +149,12 @@ static void on_quit(void *arg)
 static struct snapshot *get_peer_snapshot(void *ctx)
 {
     struct screen *s = ctx;
+    struct downloads *downloads = peer_modules(s->peer).downloads;
+    const size_t parked = downloads_parked_count(downloads);
 
+    /* If all remaining downloads wait for a holder that has left, their summary may never come. */
+    if (parked > 0 && parked >= downloads_pending_count(downloads))
+        events_report_holders(s->is_hidden ? &s->viewer_events : s->events);
     return peer_view_snapshot(s->view, s->peer);
 }
 
@@ -282,6 +291,15 @@ struct tui_command_line screen_classify_line(const char *line)
     return out;
 }
 
+static void set_display_dir(struct screen *s, const char *dir)
+{
+    char *absolute = realpath(dir, NULL);
+
+    (void)text_sanitise(s->display_dir, sizeof(s->display_dir),
+                        slice_of(absolute != NULL ? absolute : dir));
+    free(absolute);
+}
+
 /* ---- on a terminal --------------------------------------------------------------------------- */
 
 /* Redirects all output to the dashboard and, if it can be opened, to the log file. */
@@ -292,7 +310,7 @@ static void redirect_output(struct screen *s, const char *dir)
 
     events_redirect(s->events, on_line, s);
     if (err == DI_OK)
-        events_info(s->events, "this log is saved in %s", s->log.path);
+        events_info(s->events, "events, but not requests, are saved in %s", s->log.path);
     else
         log_write(LOG_WARN, "cannot open a log file in %s: %s", dir, di_err_text(err));
     if (terminal_is_usable(STDIN_FILENO, STDOUT_FILENO, note) && note[0] != '\0')
@@ -310,6 +328,7 @@ enum cli_exit screen_run(struct events *e, struct tui_config *cfg, const char *r
     saved_settings_open(&saved_settings, root, cfg);
     enum di_err err = tui_run(cfg, why);
     saved_settings_close(&saved_settings);
+    events_report_holders(e); /* into the saved log, if the user has quit during a download */
     events_redirect(e, NULL, NULL);
     if (err == DI_CANCELLED)
         return CLI_EXIT_INTERRUPTED;
@@ -326,6 +345,7 @@ static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *ca
     cfg.ctx = s;
     cfg.should_stop = is_stopping;
     cfg.should_ring_bell = s->should_ring_bell;
+    cfg.title = s->display_dir;
     const struct search_worker_config worker_config = {.state_dir = s->state_root,
                                                        .library = s->library,
                                                        .has_search_index = s->has_search_index,
@@ -359,6 +379,7 @@ enum cli_exit screen_run_peer(struct screen *s, struct peer *peer, const char *s
     if (err != DI_OK)
         return events_fail(s->events, CLI_EXIT_USAGE, "", di_err_text(err), "%s",
                            cannot_show_message);
+    set_display_dir(s, s->library);
     redirect_output(s, state);
     peer_view_set_request_logging(s->view, peer, true);
     screen_commands_resume_downloads(s->commands, startup_commands == NULL);
@@ -427,11 +448,8 @@ static void serve_viewers(struct screen *s, const struct tui_config *callbacks,
                                  .state_dir = s->socket_dir != NULL ? s->socket_dir : state,
                                  .addr = *addr,
                                  .display_dir = s->display_dir};
-    char *absolute = realpath(display_dir, NULL);
 
-    (void)text_sanitise(s->display_dir, sizeof(s->display_dir),
-                        slice_of(absolute != NULL ? absolute : display_dir));
-    free(absolute);
+    set_display_dir(s, display_dir);
     cfg.tui.ctx = s;
     cfg.wake = s->is_hidden ? s->wake : s->wake_viewers;
     if (s->is_hidden)
@@ -507,7 +525,8 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
                                            .level = EVENTS_NORMAL,
                                            .peer_count = SIZE_MAX,
                                            .rfc_count = SIZE_MAX,
-                                           .start_us = e->start_us};
+                                           .start_us = e->start_us,
+                                           .reports_holders = e->reports_holders};
         lock_init(&s->viewer_events.lock);
         s->state_root = options_text(o, OPT_STATE);
         s->library = library;
@@ -546,6 +565,7 @@ void screen_free(struct screen *s)
     free(s->socket_dir);
     wake_fd_close(s->wake);
     wake_fd_close(s->wake_viewers);
+    holder_totals_free(&s->viewer_events.holders);
     lock_fini(&s->viewer_events.lock);
     free(s);
 }

@@ -266,6 +266,7 @@ enum cli_exit top_daemon_show(struct events *e, const struct daemon *daemon, con
 {
     struct top_daemon *d = calloc(1, sizeof(*d));
     struct tui_config cfg = {.kind = daemon->is_rs ? TUI_RS : TUI_PEER,
+                             .title = daemon->directory,
                              .submit_command = on_command,
                              .cancel_downloads = on_cancel,
                              .select_peer = on_select_peer,

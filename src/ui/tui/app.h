@@ -33,6 +33,7 @@ struct app {
     struct briefs briefs;                   /* the years and statuses of the RFCs in the index */
     struct search_page hits, previous_hits; /* previous_hits: restored if a search is cancelled */
     struct reader reader, help; /* help: also shows the page of a request and its response */
+    bool is_help_for_keys;      /* `help` shows the list of keys, rather than such a page */
     struct pending_document pending_document;
 
     struct prompt prompt;

@@ -22,8 +22,9 @@
 #define LOG_ROWS 7
 #define RECORD_ROWS 8
 #define TABLE_COUNT 3
-#define INDEX_LINES 4  /* minimum for the RFC index: its headings and three rows */
-#define TIMER_LINES 12 /* the headings, ten downloads and a line of uploads */
+#define INDEX_LINES 4     /* minimum for the RFC index: its headings and three rows */
+#define TIMER_LINES_MIN 7 /* the headings, five downloads and a line of uploads */
+#define TIMER_LINES 12    /* the headings, ten downloads and a line of uploads */
 #define RATES_ROWS 6
 #define REQUEST_ROWS 6 /* the frame, the headings and three requests */
 #define PEER_ROWS 5    /* the frame, the headings and two peers */
@@ -104,9 +105,13 @@ static void place_tables(struct layout *l, struct rect area, const struct layout
     /* These shares fit five peers and their downloads on an 80x24 terminal, or ten on 160x48. */
     const int peers = clamp((lines - INDEX_LINES) / 2, 2, 6 + lines / 5);
     const int wanted = DI_MAX((lines - peers) * 3 / 5, TIMER_LINES);
-    const int transfers = DI_MIN(wanted, lines - peers - INDEX_LINES);
-    const int share[TABLE_COUNT] = {peers, lines - peers - transfers, transfers};
     const size_t upload_headings = n->download_count > 0 && n->upload_count > 0 ? 1 : 0;
+    int transfers = DI_MIN(wanted, lines - peers - INDEX_LINES);
+
+    if (upload_headings > 0 && transfers < TIMER_LINES_MIN)
+        transfers++; /* the RFC index gives up a row for the uploads */
+
+    const int share[TABLE_COUNT] = {peers, lines - peers - transfers, transfers};
     const size_t rows[TABLE_COUNT] = {n->peer_count > 0 ? n->peer_count : 2, n->rfc_count + 2,
                                       n->download_count + upload_headings + n->upload_count};
     const enum pane spare_order[] = {n->focus < TABLE_COUNT ? n->focus : PANE_INDEX, PANE_TRANSFERS,

@@ -5,6 +5,7 @@
 #include "download_page.h"
 #include "message_page.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/cite/draft.h"
 #include "p2pdi/ui/reader/key_help.h"
 #include "p2pdi/ui/widget/pager.h"
@@ -361,10 +362,23 @@ void navigate_to_help(struct app *a)
                                          .width_cells = terminal_width()};
     struct document *d;
 
+    a->is_help_for_keys = true;
     if (help_new(&request, &d) == DI_OK)
         reader_show(&a->help, d);
     else
         app_show_message(a, "out of memory");
+}
+
+void navigate_rewrap_help(struct app *a)
+{
+    const size_t top_line = a->help.location.top_line;
+
+    if (a->help.document == NULL || !a->is_help_for_keys || a->prompt.kind != PROMPT_CLOSED)
+        return;
+    reader_close(&a->help);
+    navigate_to_help(a);
+    if (a->help.document != NULL)
+        reader_jump_to_line(&a->help, DI_MIN(top_line, a->help.text->count - 1));
 }
 
 void navigate_to_pager(struct app *a)
@@ -472,6 +486,7 @@ static void open_messages(struct app *a, const char *summary, const struct snap_
 {
     struct document *d = NULL;
 
+    a->is_help_for_keys = false;
     if (message_page_new(summary, heads, terminal_width(), &d) == DI_OK)
         reader_show(&a->help, d);
     else

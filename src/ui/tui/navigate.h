@@ -41,6 +41,8 @@ void navigate_update_search(struct app *a, enum prompt_outcome outcome);
 /* Opens the selected hit at the matching sentence. */
 void navigate_to_selected_hit(struct app *a);
 void navigate_to_help(struct app *a);
+/* Wraps the list of keys, if it is open, to the current width of the terminal. */
+void navigate_rewrap_help(struct app *a);
 /* Shows the open document in $PAGER. */
 void navigate_to_pager(struct app *a);
 /* Hands the terminal to the server's dashboard until the user quits it. */

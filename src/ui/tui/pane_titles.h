@@ -14,6 +14,8 @@
 /* Formats the longest title of the pane that fits into w cells. `t` is its table, or NULL. */
 void title_format(enum tui_kind kind, enum pane p, const struct grid *t,
                   const struct draw_context *m, int w, char out[TITLE_SIZE]);
+/* Appends the last component of the library's path to a title, if both fit in w cells. */
+void title_append_library(const char *library, int w, char title[TITLE_SIZE]);
 
 /* These draw the first header line. */
 void header_draw_peer(struct rect r, const struct draw_context *m);

@@ -238,18 +238,28 @@ size_t transfer_totals_count_running_uploads(const struct rows *uploads)
 static void draw_hidden_uploads(struct rect line, const struct grid *t, size_t first)
 {
     struct fitted_line p = {0};
+    const char *ellipsis = cells_glyphs()->ellipsis;
     char name[CELL_SIZE];
 
     fitted_line_add(&p, 90, STYLE_CURVE_1, " %s %zu %s:", cells_glyphs()->up,
                     t->shown_count - first, first > 0 ? "more" : "uploads");
+    int room = line.w - text_width_cells(p.parts[0].text);
+
     for (size_t i = first; i < t->shown_count; i++) {
         const struct snap_upload *u = grid_get_row(t, i);
+        const int reserved = i + 1 < t->shown_count ? 2 + text_width_cells(ellipsis) : 0;
 
         format_peer_label(u->peer_id, NULL, &u->addr, line.w, name);
         if (u->rfc != 0)
             fitted_line_add(&p, 80, upload_style(u), "%u to %s", u->rfc, name);
         else
             fitted_line_add(&p, 80, upload_style(u), "%s to %s", shared_text_str(u->title), name);
+        room -= 2 + text_width_cells(p.parts[p.count - 1].text);
+        if (room < reserved || (reserved > 0 && p.count == PARTS_MAX)) {
+            p.count--;
+            fitted_line_add(&p, 80, STYLE_CURVE_1, "%s", ellipsis);
+            break;
+        }
     }
     fitted_line_draw(&p, line, 2);
 }

@@ -131,6 +131,7 @@ static void handle_pending_signals(struct app *a)
         } else if (terminal_is_owned()) {
             terminal_repaint();
             terminal_update_size();
+            navigate_rewrap_help(a);
         }
         a->needs_redraw = true;
     }

@@ -1,8 +1,8 @@
 #!/bin/bash
-# Types the shell loops of docs/DASHBOARD.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
+# Types the shell loops of docs/EXPERIMENT.md. The texts are small and generated; LIBRARY=~/rfcs takes real ones.
 if [[ -z ${PAGE-} ]]; then
     unshare -rnpf --mount-proc true 2>/dev/null || { echo "no namespaces here"; exit 77; }
-    PAGE=$(realpath "$(dirname "$0")/../../../docs/DASHBOARD.md") exec unshare -rnpf --mount-proc --kill-child "$0"
+    PAGE=$(realpath "$(dirname "$0")/../../../docs/EXPERIMENT.md") exec unshare -rnpf --mount-proc --kill-child "$0"
 fi
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
@@ -49,12 +49,21 @@ type_task() {
     [[ $(grep -cx 0 statuses) == "$3" ]] || fail "$1: the scripts ended with $(xargs <statuses)"
 }
 
+# The tasks can be compared only if the links are the same.
+limits=$(sed -n '/^## Scripting/,/^## The acc/p' "$PAGE" | grep -o -e '--up [0-9a-z]*' | sort -u | wc -l)
+((limits == 1)) || fail "the scripts use $limits upload limits"
+
 start rs rs --json
 event rs listening
 type_task 'One holder' script1 5
+[[ $(grep -h ^total script1/*.log | grep -c '^total: 60 RFCs, .* from peer [0-9]* (127.0.0.1:7700)$') == 5 ]] ||
+    fail 'the logs lack a total'
 P2PDI_JSON=yes type_task 'Six holders' script2 6
 # No peer passes on its downloads, so each gets ten RFCs from each of the others.
 for name in p{0..5}; do
-    counts=$(jq -Rnc '[inputs | fromjson? | select(.event == "done")] | group_by(.from) | map(length)' "script2/$name.log")
+    counts=$(jq -Rnc '[inputs | fromjson? | select(.event == "holder") | .files]' "script2/$name.log")
     [[ $counts == '[10,10,10,10,10]' ]] || fail "$name got $counts RFCs from the five holders"
+    jq -Rne '[inputs | fromjson?] as $all | all($all[] | select(.event == "holder");
+        .from as $from | .peer > 0 and .own_us == ([$all[] | select(.event == "done" and .from == $from) | .own_us] | add))' \
+        "script2/$name.log" >/dev/null || fail "a total of $name is not the sum of its timers"
 done

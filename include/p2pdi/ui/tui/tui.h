@@ -131,7 +131,8 @@ struct tui_config {
      */
     uint32_t initial_rfc;
     const char *initial_section;
-    const char *title; /* for TUI_LIBRARY: the directory, or the series of RFCs that is listed */
+    /* The library's directory (for TUI_PEER, it may be NULL), or the series of RFCs that is listed. */
+    const char *title;
 
     /* ---- persistent user settings; without these callbacks they are not saved ---------------- */
 #define TUI_SETTING_SIZE 160
