@@ -129,7 +129,7 @@ echo "a library that is away stays remembered until another is filled"
 mv "$home" away
 mkdir "$home" # as the mount point of its disk
 within project 0 status status
-has status.log "the library last used by \`update\` or \`mirror\` ($home) is missing"
+has status.log "the remembered library ($home) is missing"
 rmdir "$home"
 mv away "$home"
 within project 0 back read 8610

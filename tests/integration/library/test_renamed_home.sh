@@ -45,7 +45,7 @@ has_not read.err old/docs
 expect 0 update update --from source --share second
 expect 0 status status
 has status.log 'users/new/docs/rfcs, with 1 RFC'
-has_not status.log 'last used by'
+has_not status.log 'the remembered library'
 
 echo 'update remembers a library in a renamed folder, and notes the new home'
 mv users/new/{docs,papers}
