@@ -11,11 +11,25 @@ offer middle 1
 start_peer watcher
 say watcher register "rfcquery $middle"
 event watcher index
+# ask_middle REQUEST: sends the request, given with escapes and without its last fields, and prints the response.
+ask_middle() {
+    exec {client}<>"/dev/tcp/${middle/://}"
+    printf '%bConnection: close\r\n\r\n' "$1" >&"$client"
+    cat <&"$client"
+    exec {client}<&-
+}
+index='GET RFC-Index P2P-DI/1.0\r\n'
+version=$(ask_middle "${index}Scope: own\r\n" | sed -n 's/^Index-Version: \(.*\)\r$/\1/p')
 say middle 'get all'
 event middle complete
 ended holder 0
 
 echo 'neither a delta nor a full index lists a download, and a peer that asks for it is refused'
+for fields in '' "Since: $version\r\n" "Since: $version\r\nDelta: numbers\r\n"; do
+    ask_middle "${index}Scope: own\r\n$fields" >index.log
+    has index.log Index-Version
+    ! grep -E '^860[12]\b' index.log || fail "the index lists a download after '$fields'"
+done
 say watcher "rfcquery $middle" 'get all'
 event watcher complete
 expect 0 all get all --from "$middle" --share got

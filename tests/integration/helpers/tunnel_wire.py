@@ -195,7 +195,8 @@ def served(*options):
 
 def a_peer_serves_only_its_own_library():
     with served("--tunnel") as (_, server):
-        for path in "/", "/metrics", "/read/8601", "/search?q=a", "/rfc/", "/index.json", "/rfc8601.txt":
+        for path in ("/", "/metrics", "/read/8601", "/read/8601.txt", "/list", "/search?q=a", "/rfc/", "/index.json",
+                     "/index.tsv", "/rfc8601.txt"):
             assert "not available through a tunnel" in server.page(path), path
         for path in "/search.json?q=nowhere", "/info/9110.json", "/holdings.json":
             assert "not available" not in server.page(path), path

@@ -60,3 +60,21 @@ for path in / /index.tsv /index.json /metrics; do
     has_not answer.log 2024 1040 2023 20190712 2025 notes
 done
 grep -q 'p2pdi_documents_held.* 4$' answer.log || fail "the number of documents: $(grep held answer.log)"
+
+# The same holds for searches and pages, and for files that arrive later, by a write, a rename or a link.
+mkdir b.rfcs/.hidden b.rfcs/authors
+for name in 2026_payslip.txt .hidden/rfc2027.txt authors/rfc2028.txt ../secret; do
+    echo 'nobody is to read this' >"b.rfcs/$name"
+done
+cp secret moved && mv moved b.rfcs/2029.txt
+ln -s ../secret b.rfcs/rfc2030.txt
+document b.rfcs 8613
+has_page() { ask "$1" >answer.log && contains answer.log "$2"; }
+eventually has_page /holdings.json '"8609-8613"'
+for path in /list /rfc/ /index.tsv /cards.json '/search?q=nobody' '/search.json?q=nobody' /read/2024 /read/2030.txt \
+    /rfc/rfc2027.txt /rfc/rfc2030.txt; do
+    ask "$path" >answer.log
+    grep -qE '^HTTP/1.. (200|404) ' answer.log || fail "$path is not answered; see answer.log"
+    has_not answer.log 'is to read' payslip '[1040,' '[2028,'
+done
+eventually has_page '/scores.json?q=nobody' '"scores":[]'

@@ -31,11 +31,12 @@ echo "without any server the page says why it has only its own texts"
 kill -KILL "${pid[second]}"
 answers 200 "http://$at/search?q=document+beta"
 has page read/10 'the registration server is not responding'
+answers 200 "http://$at/search.json?q=document+delta"
 
 kill -CONT "${pid[first]}"
 shows "http://$at/search?q=document+gamma" read/20
 ended b 0
 ended c 0
 has b.err gamma
-has_not b.err alpha beta
-has_not c.err beta
+has_not b.err alpha beta delta
+has_not c.err beta delta
