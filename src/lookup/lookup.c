@@ -98,7 +98,8 @@ void lookup_free(struct lookup *c)
 /* If another thread is writing cards.db, or it cannot be stored, the cards are built in memory. */
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
 {
-    const unsigned flags = CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_ACCEPT_STALE : 0U);
+    const unsigned flags = CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_ACCEPT_STALE : 0U) |
+                           (c->cfg.is_for_web_page ? CARDS_FOR_OTHERS : 0U);
     /* A peer's indexer lists only the peer's own library. */
     const bool skips_listing =
         c->cfg.skips_library_scan && (l == c->libraries || c->cfg.indexer == NULL);
@@ -113,7 +114,8 @@ enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsign
                                  : cards_open(&l->context, file_parts | flags, &l->sources.cards);
     enum di_err err = file_err;
     if (err != DI_OK && err != DI_CANCELLED)
-        err = cards_open(&l->context, parts | CARDS_IN_MEMORY, &l->sources.cards);
+        err = cards_open(&l->context, parts | (flags & CARDS_FOR_OTHERS) | CARDS_IN_MEMORY,
+                         &l->sources.cards);
     lookup_begin_step(c, NULL);
     l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;
     l->open_parts = err == DI_OK ? parts : 0;

@@ -64,11 +64,16 @@ enum di_err lookup_open_index(struct lookup *c, struct lookup_library *l)
     } else if (has_work) {
         fulltext_list_pending(from->fulltext, &l->unindexed_rfcs);
         from->is_index_partial = l->unindexed_rfcs.count > 0;
+        /* An update would remove the withheld texts from their owner's searches too. */
+        const struct number_set *withheld = cards_withheld(from->cards);
         if (l->unindexed_rfcs.count < FEW_TEXTS && !fulltext_is_read_only(from->fulltext) &&
+            (withheld == NULL || withheld->count == 0) &&
             fulltext_preempt_writer(from->fulltext,
                                     from->is_index_partial ? timeout_scaled(WAIT_PROMPT) : 0))
             err = lookup_build_index(c, l);
     }
+    if (from->fulltext != NULL)
+        fulltext_hide_withheld(from->fulltext);
     return err;
 }
 

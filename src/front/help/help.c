@@ -335,6 +335,9 @@ void help_settings(struct buf *out, const struct options *o)
          */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
+        /* In a configuration file, this default would count as the choice of a library. */
+        if (i == OPT_SHARE && s->source == SOURCE_DEFAULT)
+            buf_append_str(out, "# ");
         buf_printf(out, "%s = ", option_info(i)->name);
         const bool mirrors = o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR);
         if (i == OPT_PRECOMPRESS && s->source == SOURCE_DEFAULT && mirrors)

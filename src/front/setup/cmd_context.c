@@ -28,7 +28,7 @@ static const struct cmd_needs needs_table[COMMAND_COUNT] = {
                                  .allows_read_only = true,
                                  .should_rehash = true}},
 
-    [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN},
+    [COMMAND_SIGN] = {.library = LIBRARY_WRITTEN, .refuses_foreign_formats = true},
     [COMMAND_UPDATE] = {.library = LIBRARY_FILLED, .offers_remembered_library = true},
     [COMMAND_GET] = {.library = LIBRARY_FILLED,
                      .needs_only_rfc_index = true,

@@ -5,6 +5,7 @@
 #include "p2pdi/library/fs/beneath.h"
 
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/hash.h"
 #include "p2pdi/common/state/disk.h"
 #include "p2pdi/common/state/owner.h"
 
@@ -56,6 +57,13 @@ bool file_is_same(int fd, const struct file_id *opened, const struct file_id *no
         return false;
     file_id_from_stat(&st, &id);
     return file_id_equal(&id, now);
+}
+
+int64_t file_id_stamp(const struct file_id *id)
+{
+    struct file_id version = *id;
+    version.inode = 0;
+    return (int64_t)(hash_sip13((const uint64_t[2]){0}, &version, sizeof version) >> 2 | 1);
 }
 
 void file_id_wait_stable(const struct file_id *id)

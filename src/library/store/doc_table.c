@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
+#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -73,7 +74,8 @@ static void notify_doc(struct library *lib, const struct doc *d)
 static const struct doc *find_preferred_format(struct library *lib, uint32_t rfc)
 {
     const struct doc *d = NULL;
-    for (int f = 0; f < LIBRARY_FORMATS && d == NULL; f++)
+    const int format_count = lib->is_guarded ? 1 : LIBRARY_FORMATS; /* see is_foreign_locked */
+    for (int f = 0; f < format_count && d == NULL; f++)
         d = doc_table_peek(lib, doc_key(rfc, (enum library_format)f));
     return d;
 }
@@ -156,13 +158,24 @@ void doc_table_remove(struct library *lib, uint32_t key)
     library_doc_unref(&d->pub);
 }
 
+/*
+ * Is d a PDF, HTML or XML file for which no recognised text vouches? It stays in the table, since
+ * that text may come later. A guarded library has no other texts in its table.
+ */
+static bool is_foreign_locked(struct library *lib, const struct library_doc *d)
+{
+    return lib->is_guarded && d->format != LIBRARY_TXT &&
+           (d->rfc < FIRST_PAGE_HEADER_COUNTS_FROM ||
+            find_locked(&lib->table, doc_key(d->rfc, LIBRARY_TXT)) == NULL);
+}
+
 const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f)
 {
     if (rfc == 0 || rfc > RFC_NUMBER_MAX)
         return NULL;
     lock_acquire(&lib->table.lock);
     struct doc *d = find_locked(&lib->table, doc_key(rfc, f));
-    if (d != NULL && is_withheld(&d->pub))
+    if (d != NULL && (is_withheld(&d->pub) || is_foreign_locked(lib, &d->pub)))
         d = NULL;
     if (d != NULL)
         (void)doc_ref(d);

@@ -103,6 +103,14 @@ enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
     return err;
 }
 
+/* Does the library's guard withhold this text? */
+static bool is_foreign(const struct library *lib, const char *name, uint32_t rfc)
+{
+    struct file_id id;
+    return lib->is_guarded && beneath_stat(lib->dir_fd, name, &id) == DI_OK &&
+           foreign_check_text(lib->dir_fd, name, rfc, file_id_stamp(&id)) == DI_MISMATCH;
+}
+
 /*
  * Does the directory have a text of the RFC that is not listed yet, usually because another program
  * has it open for writing? Such an RFC is not missing, so a download must not replace it.
@@ -115,7 +123,8 @@ static bool has_unlisted_text(struct library *lib, uint32_t rfc, uint64_t *size_
         return false;
     name_format_plain(rfc, LIBRARY_TXT, name);
     const enum di_err err = hash_file(lib->dir_fd, name, false, LIBRARY_TXT, ARRIVED_COMPLETE, &h);
-    if ((err != DI_OK && err != DI_IN_USE) || h.id.size_bytes == 0)
+    if ((err != DI_OK && err != DI_IN_USE) || h.id.size_bytes == 0 ||
+        (err == DI_OK && is_foreign(lib, name, rfc)))
         return false;
     *size_bytes = h.id.size_bytes;
     return true;
@@ -220,7 +229,7 @@ bool library_has_private_text(const struct library *lib, uint32_t rfc)
 {
     char name[NAME_PLAIN_SIZE];
     name_format_plain(rfc, LIBRARY_TXT, name);
-    return file_is_private(lib->dir_fd, name);
+    return file_is_private(lib->dir_fd, name) || is_foreign(lib, name, rfc);
 }
 
 void library_part_replace_private(struct library_part *p)

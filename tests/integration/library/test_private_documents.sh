@@ -41,7 +41,7 @@ is_refused() {
     local before
     before=$(disk)
     in_project 2 "${@:2}"
-    has run.err "$1 is not recognised" --share
+    has run.err "$1 is not recognised" 'to use the directory anyway, pass --share'
     diff <(echo "$before") <(disk)
 }
 # follow_hint: runs the suggested command in the project.
@@ -67,16 +67,31 @@ follow_hint
 cmp b.rfcs/rfc8602.txt "$HOME/rfcs/rfc8602.txt"
 in_project 0 read 8601
 in_project 0 library
+has run.log 'rfc0014.txt: it is not recognised'
+in_project 2 doctor --rs "$rs"
+has run.log 'rfc0014.txt: it is not recognised' '--share ./rfcs'
+in_project 0 library --share rfcs
+has_not run.log rfc0014.txt
+
+# Saving the default settings chooses no directory.
+expect 0 printed peer --print-config
+install -D printed.log "$HOME/.config/p2pdi/config"
+is_refused rfc0014.txt "${update[@]}"
+expect 0 printed peer --print-config --share elsewhere
+grep -q '^share = ' printed.log || fail "a chosen library is not a setting in printed.log"
 
 # The hint never leads to another directory with private documents, and does not pretend that `sign` could use a new one.
 new_project rfc0014.txt "$proposal"
 is_refused rfc0014.txt sign --with "$work/librarian" --yes
 has run.err 'if none of its files is private'
 follow_hint
-cp -r project/rfcs "$HOME"
-is_refused rfc0014.txt "${update[@]}"
-follow_hint
-[[ ! -e $HOME/rfcs/rfc8601.txt && -e $HOME/rfc-library/rfc8601.txt ]] || fail "$(ls -R "$HOME")"
+for file in rfc0014.txt rfc14.pdf; do
+    rm -rf "$HOME/rfcs"
+    document "$HOME/rfcs" 8601
+    cp project/rfcs/rfc0014.txt "$HOME/rfcs/$file"
+    is_refused rfc0014.txt "${update[@]}"
+    has run.err 'if none of its files is private, p2pdi update --share ./rfcs'
+done
 
 # Files that a peer would offer or replace.
 while IFS='|' read -r file format; do
@@ -84,14 +99,26 @@ while IFS='|' read -r file format; do
     document project/rfcs 8601
     is_refused "$file" "${update[@]}"
 done <<END
-accepted/rfc3.html|<html>$proposal
-RFC2024.pdf|%%PDF-1.4\n
+accepted/rfc3.txt|$proposal
 rfc13.txt|\xff\xfeA\0c\0m\0e\0\n\0
 rfc13.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 RFC-0013.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 rfc13.txt|%5000s$proposal
 rfc8602.txt|{"proposal": "close an office"}\n
 END
+
+# Another format stops only `sign`, and the diagnoses name it.
+for file in accepted/rfc3.html RFC2024.pdf rfc8602.xml; do
+    new_project "$file" "$proposal"
+    document project/rfcs 8601
+    is_refused "$file" sign --with "$work/librarian" --yes
+    in_project 0 library
+    has run.log "$file: it is not recognised"
+    in_project 0 "${update[@]}"
+done
+echo '%PDF-1.4' >project/rfcs/rfc13.pdf
+in_project 0 doctor --rs "$rs"
+has run.log 'does not offer rfc13.pdf'
 
 # Files that are never offered stop nothing, and a failed copy is repaired.
 while IFS='|' read -r file format; do
@@ -111,16 +138,12 @@ rfc8602.txt|<html><body>Please log in</body></html>\n
 rfc8602.txt|404: Not Found\n
 END
 
-# Downloads are recognised, however the library was chosen. An edited one is not, and a text with a low number vouches
-# for no other format.
+# Downloads are recognised, however the library was chosen. An edited one is not.
 new_project
 in_project 0 get 6 --share rfcs "${network[@]}"
 in_project 0 update --search=no --from "$work/stick"
 in_project 0 get 7 "${network[@]}"
 in_project 0 get all "${network[@]}"
-echo '%PDF-1.4' >project/rfcs/rfc13.pdf
-is_refused rfc13.pdf get all "${network[@]}"
-rm project/rfcs/rfc13.pdf
 echo 'A private note' >>project/rfcs/rfc6.txt
 is_refused rfc6.txt get all "${network[@]}"
 
@@ -129,14 +152,27 @@ is_refused rfc6.txt get all "${network[@]}"
 has run.err 'rfc6.txt is not recognised'
 expect 2 run open --json
 has run.err 'rfc6.txt is not recognised'
+document elsewhere/rfcs 8601 # here, the remembered library is the second one
+(cd elsewhere && expect 2 "$work/run" open --json)
+has run.err 'rfc6.txt is not recognised'
 P2PDI_REMEMBERED=yes in_project 0 "${update[@]}"
+mkdir project/.git # in a checkout, a service's library is checked too
+P2PDI_REMEMBERED=yes is_refused rfc6.txt "${update[@]}"
 P2PDI_SHARE=rfcs in_project 0 "${update[@]}"
 in_project 0 "${update[@]}" --share rfcs
 mkdir -p "$HOME/.config/p2pdi"
 echo "share = $work/project/rfcs" >"$HOME/.config/p2pdi/config"
 in_project 0 "${update[@]}"
 
-# A mirror of the RFC Editor's site is a library, although it has PDFs without a text.
-new_project rfc8.pdf '%%PDF-1.4\n'
+# A mirror of the RFC Editor's site is a library, although it has placeholders. In a checkout, its size proves nothing.
+new_project rfc14.txt 'Never issued.\n'
 for n in {5001..6000}; do printf 'A Working Group\nRequest for Comments: %d\n\nText.\n' "$n" >"project/rfcs/rfc$n.txt"; done
 in_project 0 get 8601 "${network[@]}"
+for marker in project/.git project/rfcs/.hg .svn; do
+    touch "$marker"
+    HOME=$PWD.home XDG_STATE_HOME=$work/state in_project 2 get 8601 "${network[@]}"
+    has run.err 'rfc14.txt is not recognised'
+    rm "$marker"
+done
+mkdir project/.git
+HOME=$work/project in_project 0 get 8601 "${network[@]}"

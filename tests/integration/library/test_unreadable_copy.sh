@@ -27,7 +27,7 @@ are_kept() {
 for selection in all 8601-8607 '8601 8602-8604 8605 8606 8607'; do
     fill_team
     expect 1 get get "$selection" "${team[@]}"
-    has get.err 8602-8604 'unreadable; to replace it, specify that RFC by number'
+    has get.err 8602-8604 'unreadable or private; to replace it, specify that RFC by number'
     are_kept
 done
 expect 1 cited get 8607 --with-references "${team[@]}"

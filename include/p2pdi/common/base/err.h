@@ -39,7 +39,8 @@
     X(NO_TUNNEL, "the server has no free tunnels")                                                 \
     X(LONG_INDEX, "its index is too large (limits: 100,000 RFCs or 32 MiB for a peer's own "       \
                   "entries, 64 MiB in total, 4 MiB for legacy peers)")                             \
-    X(UNREADABLE, "the library's copy is unreadable; to replace it, specify that RFC by number")
+    X(UNREADABLE,                                                                                  \
+      "the library's copy is unreadable or private; to replace it, specify that RFC by number")
 
 enum [[nodiscard]] di_err {
 #define X(name, text) DI_##name,

@@ -36,6 +36,7 @@ struct peer_role {
 struct cmd_needs {
     enum library_use library;
     bool offers_remembered_library; /* on a terminal, ask before creating a second library */
+    bool refuses_foreign_formats;   /* even an unrecognised PDF, HTML or XML file stops it */
     bool reports_missing_library;   /* the command itself reports a missing library */
     bool needs_only_rfc_index;      /* needs only rfc-index.txt; the library need not exist */
     bool needs_complete_data; /* the result is pass or fail, so data from peers is essential */

@@ -23,6 +23,8 @@ struct file_id {
 };
 
 bool file_id_equal(const struct file_id *a, const struct file_id *b);
+/* Hashes the fields that file_id_equal compares. Never returns 0. The result is stored in caches. */
+int64_t file_id_stamp(const struct file_id *id);
 void file_id_from_stat(const struct stat *st, struct file_id *out);
 /* Is `fd` still the file described by `now`? `opened` is the id that `fd` had when opened. */
 bool file_is_same(int fd, const struct file_id *opened, const struct file_id *now);

@@ -2,10 +2,13 @@
 #include "p2pdi/front/cli/commands.h"
 #include "p2pdi/front/console/event_format.h"
 #include "p2pdi/front/setup/setup.h"
+#include "p2pdi/front/setup/user_library.h"
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/common/state/libraries.h"
+#include "p2pdi/library/store/foreign.h"
 #include "p2pdi/library/store/library.h"
 
 #include <stdio.h>
@@ -15,7 +18,8 @@
 struct excluded_files {
     char **files; /* each entry holds a file name and then the reason, both NUL-terminated */
     size_t count, cap;
-    bool is_incomplete; /* some files were dropped (out of memory) */
+    size_t reviewed_count; /* the entries after these are foreign files */
+    bool is_incomplete;    /* some files were dropped (out of memory) */
 };
 
 static void add_excluded_file(void *arg, const char *name, const char *why)
@@ -27,6 +31,18 @@ static void add_excluded_file(void *arg, const char *name, const char *why)
         l->is_incomplete = true;
     else
         l->count++;
+}
+
+static void add_foreign_file(void *arg, const char *name, bool is_text)
+{
+    struct excluded_files *l = arg;
+
+    for (size_t i = 0; i < l->reviewed_count; i++)
+        if (strcmp(l->files[i], name) == 0)
+            return;
+    add_excluded_file(l, name,
+                      is_text ? FOREIGN_WHY "; a peer refuses this directory without --share"
+                              : FOREIGN_WHY "; a peer offers it only with --share");
 }
 
 static int compare_by_name(const void *a, const void *b)
@@ -63,6 +79,10 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
     buf_init(&out, EVENTS_RESULT_MAX);
     enum di_err err = library_review(w->library, has_cache ? cache_dir : NULL, NULL,
                                      add_excluded_file, &l, &offer);
+    l.reviewed_count = l.count;
+    if (err == DI_OK && !user_library_is_chosen(w, w->library))
+        (void)foreign_walk(w->library, add_foreign_file, &l);
+    offer.document_count -= DI_MIN(l.count - l.reviewed_count, offer.document_count);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), compare_by_name);
     for (size_t i = 0; i < l.count; i++) {
