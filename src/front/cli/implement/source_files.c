@@ -6,6 +6,7 @@
 #include "source_text.h"
 
 #include "p2pdi/common/system/system.h"
+#include "p2pdi/library/store/library.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -29,7 +30,8 @@ struct tree_walk {
     struct slice exclude_patterns; /* comma-separated patterns of --exclude; p is NULL if unset */
     bool should_query_git;
     struct stat library_stats[2];
-    size_t root_len; /* length of the top directory's prefix in each path, including the slash */
+    bool is_in_library; /* the walk has entered a library, and has not left it */
+    size_t root_len;    /* length of the top directory's prefix in each path, including the slash */
     struct buf raw_bytes, decoded_text;
     struct source_file_counts counts;
     enum cli_exit exit_code;
@@ -209,15 +211,22 @@ static const char *skip_reason(const struct tree_walk *w, const struct git_check
     if (git_ignores(&git->files, relative))
         return "it is ignored by git";
     if (S_ISREG(st->st_mode))
-        return NULL;
+        return library_why_copied(path, w->is_in_library);
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
-    if (is_skipped_as_hidden(git, name, relative))
-        return "it is hidden";
+    return is_skipped_as_hidden(git, name, relative) ? "it is hidden" : NULL;
+}
+
+static bool is_library(const struct tree_walk *w, const char *dir)
+{
+    struct stat st;
+
+    if (stat(dir, &st) != 0)
+        return false;
     for (size_t i = 0; i < 2; i++)
-        if (st->st_dev == w->library_stats[i].st_dev && st->st_ino == w->library_stats[i].st_ino)
-            return "it is the RFC library";
-    return NULL;
+        if (st.st_dev == w->library_stats[i].st_dev && st.st_ino == w->library_stats[i].st_ino)
+            return true;
+    return false;
 }
 
 static void query_git(struct tree_walk *w, const char *dir, struct git_checkout *out)
@@ -249,7 +258,9 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
     const bool is_checkout = w->should_query_git && git_is_checkout(dir, outer == NULL);
     const struct git_checkout *git = is_checkout || outer == NULL ? &own : outer;
     const int count = scandir(dir, &names, NULL, alphasort);
+    const bool was_in_library = w->is_in_library;
 
+    w->is_in_library = was_in_library || is_library(w, dir);
     if (outer == NULL)
         w->root_len = own.root_len;
     if (count < 0)
@@ -277,6 +288,7 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
             read_file(w, path, O_NOFOLLOW); /* in case it became a symlink after lstat */
         free(path);
     }
+    w->is_in_library = was_in_library;
     free((void *)names);
     git_files_fini(&own.files);
 }

@@ -15,7 +15,7 @@ struct source_file_counts {
 /*
  * Visits each file named in the arguments, whatever its type, and the regular files in each named
  * directory, in name order. Within a directory it does not follow symbolic links, and it skips
- * git-ignored files, matches of --exclude, the library, and hidden directories without tracked
+ * git-ignored files, matches of --exclude, copies of RFCs, and hidden directories without tracked
  * files. Binary files are always skipped. -v lists what is skipped. An unreadable file is reported,
  * the walk continues, and the result is CLI_EXIT_OPEN. A signal stops the walk.
  */
