@@ -144,7 +144,9 @@ static bool read_label(const struct link_scanner *f, const char *s, struct citat
 
     if (text_is_digit(*label) && (is_subscript || scan_word(out->end, " IMPLICIT| EXPLICIT") > 0))
         return false;
-    out->rfc = out->reference->rfc;
+    /* "[RFC793]" opens the RFC that it shows, even if its entry has another number. */
+    if (scan_rfc(label, &out->rfc) != n)
+        out->rfc = out->reference->rfc;
     return true;
 }
 

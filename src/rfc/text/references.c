@@ -44,8 +44,23 @@ static enum rfc_reference_kind kind_from_title(const char *title, enum rfc_refer
 }
 
 /*
- * Returns the first line after an entry: an empty line, or a line that has a label and is not
- * indented further.
+ * Does the line begin with a label, and not just continue a sentence, as "[A], and [B]." does? It
+ * must not be the text's first line.
+ */
+static bool begins_entry(const struct rfc_line *l)
+{
+    char label[RFC_LABEL_SIZE];
+    const char *s = line_after_indent(l);
+    const size_t n = scan_label(s, label);
+
+    if (n == 0 || l[-1].len == 0 || l[-1].text[l[-1].len - 1] == '.')
+        return n > 0;
+    return scan_word(s + n, ",|.|;|)| and | or | as | for | in | is | which | that ") == 0;
+}
+
+/*
+ * Returns the first line after an entry: an empty line, or a line that begins another entry and is
+ * not indented further.
  */
 static size_t entry_end(const struct rfc_text *t, size_t first)
 {
@@ -63,7 +78,7 @@ static size_t entry_end(const struct rfc_text *t, size_t first)
             (end + 1 == t->count || l[1].len == 0 || l[1].indent <= t->lines[first].indent + 1 ||
              !has_label || scan_label(line_after_indent(l + 1), label) > 0))
             break;
-        if (l->indent <= t->lines[first].indent + 1 && scan_label(line_after_indent(l), label) > 0)
+        if (l->indent <= t->lines[first].indent + 1 && begins_entry(l))
             break;
     }
     return end;

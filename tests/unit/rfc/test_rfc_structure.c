@@ -190,6 +190,33 @@ TEXT_TEST(references_are_normative_informative_or_undivided)
     assert_false(t->has_split_references);
 }
 
+TEXT_TEST(a_wrapped_line_is_no_reference)
+{
+    static const char *const endings[] = {", and [RFC202].", " and [RFC202].", "; see RFC 202.",
+                                          "."};
+    char text[256];
+
+    for (size_t i = 0; i < COUNT(endings); i++) {
+        snprintf(text, sizeof(text),
+                 "Top\n\nREFERENCES\n\n   [ALL] means [RFC200],\n   [RFC201]%s\n"
+                 "   [1] Doe, J., \"Mail\", RFC 203.\n",
+                 endings[i]);
+        see_references(text);
+        assert_seen("u ALL 200;u 1 203;");
+    }
+    see_references("Top\n\nREFERENCES\n\n   [1]. Doe, RFC 200.\n   [2]. Doe, RFC 201.\n");
+    assert_seen("u 1 200;u 2 201;");
+}
+
+TEXT_TEST(a_link_opens_the_rfc_that_its_label_shows)
+{
+    see_references("Top\n\n1.  One\n\n   Section 4 of [RFC203]\n\n2.  References\n\n"
+                   "   [RFC203]  Doe, J., \"Mail\", RFC 230.\n");
+    assert_seen("u RFC203 230;");
+    assert_int_equal(t->links[0].rfc, 203);
+    assert_int_equal(t->links[1].rfc, 203);
+}
+
 TEXT_TEST(links_lead_to_documents_and_sections)
 {
     static const char *const cases[][2] = {
