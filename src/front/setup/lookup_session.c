@@ -160,9 +160,71 @@ static enum di_err create_lookup(struct lookup_session *q)
 void lookup_session_end_wait(struct lookup_session *q)
 {
     struct lookup *old = q->lookup;
-    if (q->is_wait_cancelled && create_lookup(q) == DI_OK)
+    if (q->is_wait_cancelled && create_lookup(q) == DI_OK) {
         lookup_free(old);
+        peer_table_fini(&q->silent_peers);
+    }
     q->is_waiting = q->is_wait_cancelled = false;
+}
+
+static const struct wire_peer_row *find_row(const struct peer_table *t, const struct addr *addr)
+{
+    for (size_t i = t->count; i > 0; i--) /* the last row of an address is the newest */
+        if (addr_equal(&t->rows[i - 1].addr, addr))
+            return &t->rows[i - 1];
+    return NULL;
+}
+
+static bool has_registration(const struct peer_table *t, const struct wire_peer_row *row)
+{
+    const struct wire_peer_row *known = find_row(t, &row->addr);
+    return known != NULL && known->cookie_tag == row->cookie_tag &&
+           known->tunnel.tag == row->tunnel.tag &&
+           known->registration_count == row->registration_count;
+}
+
+/*
+ * Adds the session's other peers to `fresh`, since their server may merely be down. Sets those
+ * aside that have not responded, or the next lookup would wait for them again.
+ */
+static void keep_other_peers(struct lookup_session *q, const struct lookup *old,
+                             struct peer_table *fresh)
+{
+    char name[ADDR_TEXT_SIZE];
+    for (size_t i = 0; i < q->peers.count; i++) {
+        const struct wire_peer_row *row = &q->peers.rows[i];
+        size_t next_silent = i;
+        if (find_row(fresh, &row->addr) != NULL)
+            continue;
+        const bool is_silent =
+            lookup_next_unresponsive(old, &next_silent, name) && next_silent == i;
+        (void)peer_table_add(is_silent ? &q->silent_peers : fresh, row);
+    }
+}
+
+bool lookup_session_renew_peers(struct lookup_session *q)
+{
+    const struct peers_request request = {
+        .purpose = PEERS_FOR_RENEWAL, .is_cancelled = is_cancelled, .cancelled_arg = q};
+    struct peer_table listed = {0}, fresh = {0};
+    struct lookup *old = q->lookup;
+    if (is_cancelled(q) || options_flag(q->context->options, OPT_CLASSIC))
+        return false;
+    (void)active_peers_fetch(q->context, q->events, &request, &listed, &(struct problem){0});
+    for (size_t i = 0; i < listed.count; i++)
+        if (!has_registration(&q->peers, &listed.rows[i]) &&
+            !has_registration(&q->silent_peers, &listed.rows[i]))
+            (void)peer_table_add(&fresh, &listed.rows[i]);
+    peer_table_fini(&listed);
+    if (fresh.count == 0 || create_lookup(q) != DI_OK) {
+        peer_table_fini(&fresh);
+        return false;
+    }
+    keep_other_peers(q, old, &fresh);
+    lookup_free(old);
+    peer_table_fini(&q->peers);
+    q->peers = fresh;
+    return true;
 }
 
 static enum cli_exit report_lookup_error(const struct lookup_session *q, enum di_err err)
@@ -202,6 +264,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
         no_response_print_event(e, "peer", name);
     lookup_free(q.lookup);
     peer_table_fini(&q.peers);
+    peer_table_fini(&q.silent_peers);
     buf_fini(&q.pending_warnings);
     if (err != DI_OK && !is_interrupted())
         return signals_exit_or(report_lookup_error(&q, err));

@@ -16,6 +16,7 @@ struct lookup;
  */
 enum peers_purpose {
     PEERS_FOR_LIST,     /* to list the peers; a cached list is not acceptable */
+    PEERS_FOR_RENEWAL,  /* to update a list behind a full-screen view; likewise without the cache */
     PEERS_FOR_EXTRAS,   /* to supplement a result from the local library */
     PEERS_FOR_LOOKUP,   /* to look up what the local library does not have */
     PEERS_FOR_DOWNLOAD, /* to download; the new peer then queries the servers again */
@@ -47,7 +48,8 @@ enum peers_source {
 /*
  * Fills the empty table `out` with the active peers. If no server returned a list, p describes why.
  * Notifies the user when falling back on cached peers. A signal interrupts the wait. Clears any
- * callback set with signals_set_exit_callback.
+ * callback set with signals_set_exit_callback. PEERS_FOR_RENEWAL prints nothing and keeps that
+ * callback, so q->is_cancelled must watch for signals.
  */
 [[nodiscard]] enum peers_source active_peers_fetch(const struct cmd_context *w, struct events *e,
                                                    const struct peers_request *q,

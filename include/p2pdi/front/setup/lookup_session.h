@@ -39,10 +39,11 @@ struct lookup_session {
     struct problem server_problem; /* why no server listed peers; .what is "" if none was queried */
 
     /* The fields below are private to lookup_session.c. */
-    bool has_failed_server;      /* the server refused the request or did not respond */
-    bool is_standalone;          /* no server is configured or running locally */
-    bool has_local_texts;        /* a local library contains RFC texts */
-    struct buf pending_warnings; /* queued messages, each NUL-terminated */
+    struct peer_table silent_peers; /* taken out of `peers` by lookup_session_renew_peers */
+    bool has_failed_server;         /* the server refused the request or did not respond */
+    bool is_standalone;             /* no server is configured or running locally */
+    bool has_local_texts;           /* a local library contains RFC texts */
+    struct buf pending_warnings;    /* queued messages, each NUL-terminated */
     /* date of an outdated rfc-index.txt to warn about, or "" */
     char old_index_date[RFC_INDEX_DATE_SIZE];
     bool is_status_unknown;             /* warn that an RFC's status is unknown */
@@ -65,6 +66,11 @@ void lookup_session_end_wait(struct lookup_session *q);
  * messages, so call it before opening a full-screen view.
  */
 void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need);
+/*
+ * Asks the servers for their peers again, and prints nothing. Returns true if a peer has registered
+ * since the last list, so that a failed lookup is worth repeating; q->lookup is then a new one.
+ */
+bool lookup_session_renew_peers(struct lookup_session *q);
 /*
  * Adds the RFCs of a series such as "BCP 14" to out. If the series is unknown, reports that and
  * sets *code.

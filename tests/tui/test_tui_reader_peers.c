@@ -1,0 +1,80 @@
+/* An open reader follows links while the peers join and restart. */
+
+#include "../support/test.h"
+
+#include "programs.h"
+
+#include "p2pdi/common/base/array.h"
+
+#include <signal.h>
+#include <sys/wait.h>
+
+#define READ_COMMAND "read 90010 --rs $RS --share $DIR/own --state $DIR/reader-state"
+#define LOST "RFC 90077 is not in the library"
+#define FOUND "Eels cross the ocean."
+
+static int prepare(void **state)
+{
+    const int result = programs_prepare(state);
+
+    program_document("own", 90010, "Birds", "See RFC 90077.\n", 3);
+    program_document("holder", 90077, "Fish", FOUND "\n", 3);
+    return result;
+}
+
+static void start_peer(struct vt *peer, const char *name, const char *options)
+{
+    program_peer(peer, 30, 100, name, options);
+    vt_wait(peer, "registered  TTL");
+}
+
+static void open_reader(struct vt *reader)
+{
+    program_run(reader, 30, 100, READ_COMMAND);
+    vt_wait(reader, "See RFC 90077");
+}
+
+static void follow(struct vt *reader, const char *keys, const char *result)
+{
+    vt_send(reader, keys);
+    vt_wait(reader, result);
+}
+
+TEST(a_newcomer_is_found_and_a_signal_still_ends_the_reader)
+{
+    struct vt rs, reader, holder;
+
+    program_rs(&rs);
+    open_reader(&reader);
+    follow(&reader, "\t" ENTER, LOST);
+    start_peer(&holder, "holder", "");
+    follow(&reader, ENTER, FOUND);
+    assert_int_equal(kill(reader.child, SIGTERM), 0);
+    assert_int_equal(WEXITSTATUS(vt_wait_end(&reader)), 143);
+    vt_stop(&reader);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST(a_holder_is_asked_again_after_its_restart)
+{
+    static const char *const options[] = {" --listen $HOLDER",
+                                          " --listen $HOLDER --state $DIR/new-cookie"};
+    struct vt rs, reader, holder;
+
+    program_rs(&rs);
+    for (size_t i = 0; i < ARRAY_COUNT(options); i++) {
+        start_peer(&holder, "holder", "");
+        program_address(&holder, "HOLDER");
+        open_reader(&reader);
+        program_quit(&holder);
+        follow(&reader, "\t" ENTER, LOST);
+        start_peer(&holder, "holder", options[i]);
+        follow(&reader, ENTER, FOUND);
+        program_quit(&reader);
+        program_quit(&holder);
+    }
+    program_quit(&rs);
+}
+
+TEST_GROUP(prepare, NULL)
