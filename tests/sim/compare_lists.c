@@ -254,6 +254,8 @@ json_t *compare_server_lists(void)
         if (strcmp(shelf_text(row, "State"), "registered, but not responding") == 0) {
             set_cell(row, "State", "active");
             set_cell(row, "Reachable", listed_reachability(tsv, shelf_text(row, "Peer")));
+        } else if (strcmp(shelf_text(row, "State"), "registered, but not connected") == 0) {
+            set_cell(row, "State", "active"); /* only the page shows a closed tether */
         } else if (strcmp(shelf_text(row, "Reachable"), "unknown") == 0) {
             set_cell(row, "Reachable", "no"); /* the other lists have one word for both */
         }

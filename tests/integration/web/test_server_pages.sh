@@ -36,6 +36,9 @@ start_peer hidden --announce 1024
 offer hidden 0
 eventually row_has 127.0.0.1:1024 '>active</span></td><td>no<'
 has_not row href
+kill -KILL "${pid[hidden]}"
+ended hidden 137
+eventually row_has 127.0.0.1:1024 '>registered, but not connected</span></td><td>no<'
 
 start_peer closed --web off
 offer closed 0
