@@ -74,11 +74,15 @@ shows "$a/search?q=pigeon" '<mark>pigeon</mark>'
 has page 'replaced by <a href="read/20">'
 shows "$a/search?q=pigeon&current=1" 'read/20'
 has_not page read/10
+has page '<input type="hidden" name="current" value="1">'
+shows "$a/search?q=pigeon&limit=1" 'limit=3&amp;current=0#result-1">More results'
+has page '<li id="result-1">'
+has_not page 'name="current"'
 
 # What another peer holds is listed, found and shown, and is not stored.
 shows "$a/" 'href="read/40" rel=nofollow>Seeds'
 shows "$a/read/40" 'Millet is best.'
-has page 'from another peer' 'content="noindex, nofollow"' 'href="40.txt"'
+has page 'from another peer' 'content="noindex, nofollow"' 'href="40.txt">Plain text without page breaks<'
 shows "$a/read/40.txt?section=2" 'Millet is best.'
 shows "$a/search.json?q=millet" '"rfc":40'
 shows "$a/info/40.json" '"title":"Seeds"'
