@@ -22,6 +22,10 @@
 /* How much is read from a file over TEXT_MAX, to see whether it is binary. */
 #define PROBE_BYTES ((size_t)4 << 20)
 #define READ_CHUNK_BYTES ((size_t)64 << 10)
+/* A directory of the library with this many entries holds the RFC Editor's files, not proposals. */
+#define BULK_ENTRIES 1000
+
+static const char copy_reason[] = "it is a published RFC, or belongs to the library";
 
 struct tree_walk {
     struct events *events;
@@ -211,7 +215,7 @@ static const char *skip_reason(const struct tree_walk *w, const struct git_check
     if (git_ignores(&git->files, relative))
         return "it is ignored by git";
     if (S_ISREG(st->st_mode))
-        return library_why_copied(path, w->is_in_library);
+        return library_is_copy(path, w->is_in_library) ? copy_reason : NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
     return is_skipped_as_hidden(git, name, relative) ? "it is hidden" : NULL;
@@ -245,6 +249,40 @@ static void query_git(struct tree_walk *w, const char *dir, struct git_checkout 
     events_notice(w->events, sentence);
 }
 
+static int compare_entries(const void *a, const void *b)
+{
+    return strcoll((*(struct dirent *const *)a)->d_name, (*(struct dirent *const *)b)->d_name);
+}
+
+/*
+ * Lists a directory in name order, like scandir. Skips the bulk of a library by name alone, since
+ * sorting and examining those files would take several times as long as the rest of a check.
+ */
+static int list_directory(struct tree_walk *w, const char *dir, const char *slash,
+                          struct dirent ***out)
+{
+    const int count = scandir(dir, out, NULL, NULL);
+    const bool is_bulk = w->is_in_library && count >= BULK_ENTRIES;
+    char path[PATH_MAX] = "";
+    int kept = 0;
+
+    for (int i = 0; i < count; i++) {
+        struct dirent *entry = (*out)[i];
+
+        if (!is_bulk || entry->d_type != DT_REG || !library_is_copy_name(entry->d_name)) {
+            (*out)[kept++] = entry;
+            continue;
+        }
+        if (w->events->level == EVENTS_VERBOSE)
+            snprintf(path, sizeof(path), "%s%s%s", dir, slash, entry->d_name);
+        skip_path(w, path, copy_reason);
+        free(entry);
+    }
+    if (kept > 0)
+        qsort((void *)*out, (size_t)kept, sizeof(struct dirent *), compare_entries);
+    return count < 0 ? count : kept;
+}
+
 /*
  * Reads a directory recursively; PATH_MAX limits the depth. `outer` is the git state of the parent
  * directory, or NULL if the user named this one.
@@ -257,10 +295,11 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
     struct git_checkout own = {.root_len = strlen(dir) + strlen(slash)};
     const bool is_checkout = w->should_query_git && git_is_checkout(dir, outer == NULL);
     const struct git_checkout *git = is_checkout || outer == NULL ? &own : outer;
-    const int count = scandir(dir, &names, NULL, alphasort);
     const bool was_in_library = w->is_in_library;
 
     w->is_in_library = was_in_library || is_library(w, dir);
+    const int count = list_directory(w, dir, slash, &names);
+
     if (outer == NULL)
         w->root_len = own.root_len;
     if (count < 0)
