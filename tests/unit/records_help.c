@@ -2,6 +2,7 @@
 #include "records_help.h"
 
 #include "../support/test.h"
+#include <sqlite3.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -6,8 +6,6 @@
 
 #include "p2pdi/rs/records/records.h"
 
-#include <sqlite3.h>
-
 #define NOW_S INT64_C(1700000000)
 
 extern char records_dir[256];
@@ -24,8 +22,9 @@ enum di_err records_put_all(struct record_store *s, const struct stored_record *
 /* Opens, puts, closes. */
 void records_keep_one(uint32_t peer);
 
+struct sqlite3;
 /* Returns the expiry of the first record that is in the database, as a crash would leave it. */
-int64_t records_stored_expiry_s(sqlite3 *db);
+int64_t records_stored_expiry_s(struct sqlite3 *db);
 
 struct records_loaded {
     struct stored_record *record; /* those seen, in the store's order; to be freed */

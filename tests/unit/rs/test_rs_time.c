@@ -8,6 +8,7 @@
 #include "p2pdi/common/net/stream.h"
 #include "p2pdi/common/stats/snapshot.h"
 
+#include <sqlite3.h>
 #include <string.h>
 
 static struct caller c;
