@@ -33,7 +33,8 @@ static const struct vt_step the_layout_follows_the_work[] = {
     {0, "3", DRAWS, "its transfers"},
     {SECONDS_LATER(3), NULL, DRAWS, "its transfers three seconds later"},
     {SCENE_IS(SCENE_SENDING), NULL, DRAWS, "it is over, and others download"},
-    {SCENE_IS(SCENE_IDLE), "2jjjj", DRAWS, "at rest"},
+    {SCENE_IS(SCENE_IDLE), NULL, HIDES, "uploading"}, /* the keys scroll by the new layout */
+    {0, "2jjjj", DRAWS, "at rest"},
     {0, "\t", DRAWS, "the transfers at rest"},
     {0, "\t", DRAWS, "the log"},
     {0, "\t", DRAWS, "the peers"},
@@ -55,7 +56,10 @@ static const struct vt_step the_server_shows_its_peers[] = {
 };
 
 static const struct vt_step the_demo_shows_its_peers[] = {
-    {0, "\006", DRAWS, "the demo"}, {SCENE_IS(SCENE_DEMO_END), "j", DRAWS, "its end"}, {0}};
+    {0, "\006", DRAWS, "the demo"},
+    {SCENE_IS(SCENE_DEMO_END), NULL, SHOWS, "demo  results"},
+    {0, "j", DRAWS, "its end"},
+    {0}};
 
 /* Also where there is little room. */
 static const struct vt_step a_small_peer[] = {{0, "\014", DRAWS, "a peer"}, {0}};
