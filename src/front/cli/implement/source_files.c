@@ -34,8 +34,9 @@ struct tree_walk {
     struct slice exclude_patterns; /* comma-separated patterns of --exclude; p is NULL if unset */
     bool should_query_git;
     struct stat library_stats[2];
-    bool is_in_library; /* the walk has entered a library, and has not left it */
-    size_t root_len;    /* length of the top directory's prefix in each path, including the slash */
+    bool is_in_library;    /* the walk has entered a library, and has not left it */
+    bool is_library_named; /* the top directory is a library */
+    size_t root_len; /* length of the top directory's prefix in each path, including the slash */
     struct buf raw_bytes, decoded_text;
     struct source_file_counts counts;
     enum cli_exit exit_code;
@@ -200,6 +201,13 @@ static bool is_skipped_as_hidden(const struct git_checkout *git, const char *nam
     return name[0] == '.' && !git_tracks_below(&git->files, relative);
 }
 
+/* Do a library's rules apply to this file? A user who names the library wants its drafts checked. */
+static bool has_library_rules(const struct tree_walk *w, const char *name)
+{
+    return w->is_in_library &&
+           !(w->is_library_named && slice_starts_with(slice_of(name), SLICE("draft-")));
+}
+
 /* Returns why a directory entry is skipped, or NULL if it should be read. */
 static const char *skip_reason(const struct tree_walk *w, const struct git_checkout *git,
                                const char *path, const struct stat *st)
@@ -215,7 +223,7 @@ static const char *skip_reason(const struct tree_walk *w, const struct git_check
     if (git_ignores(&git->files, relative))
         return "it is ignored by git";
     if (S_ISREG(st->st_mode))
-        return library_is_copy(path, w->is_in_library) ? copy_reason : NULL;
+        return library_is_copy(path, has_library_rules(w, name)) ? copy_reason : NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
     return is_skipped_as_hidden(git, name, relative) ? "it is hidden" : NULL;
@@ -262,14 +270,14 @@ static int list_directory(struct tree_walk *w, const char *dir, const char *slas
                           struct dirent ***out)
 {
     const int count = scandir(dir, out, NULL, NULL);
-    const bool is_bulk = w->is_in_library && count >= BULK_ENTRIES;
     char path[PATH_MAX] = "";
     int kept = 0;
 
     for (int i = 0; i < count; i++) {
         struct dirent *entry = (*out)[i];
 
-        if (!is_bulk || entry->d_type != DT_REG || !library_is_copy_name(entry->d_name)) {
+        if (count < BULK_ENTRIES || entry->d_type != DT_REG ||
+            !has_library_rules(w, entry->d_name) || !library_is_copy_name(entry->d_name)) {
             (*out)[kept++] = entry;
             continue;
         }
@@ -298,6 +306,8 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
     const bool was_in_library = w->is_in_library;
 
     w->is_in_library = was_in_library || is_library(w, dir);
+    if (outer == NULL)
+        w->is_library_named = w->is_in_library;
     const int count = list_directory(w, dir, slash, &names);
 
     if (outer == NULL)
