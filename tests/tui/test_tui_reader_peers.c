@@ -7,6 +7,7 @@
 #include "p2pdi/common/base/array.h"
 
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 
 #define READ_COMMAND "read 90010 --rs $RS --share $DIR/own --state $DIR/reader-state"
@@ -74,6 +75,27 @@ TEST(a_holder_is_asked_again_after_its_restart)
         program_quit(&reader);
         program_quit(&holder);
     }
+    program_quit(&rs);
+}
+
+/* A resolver that has become unreachable would freeze the reader at every missing RFC. */
+TEST(the_name_of_the_server_is_resolved_only_once)
+{
+    struct vt rs, reader, holder;
+
+    if (system("unshare -rm mount --bind /dev/null /etc/hosts") != 0) /* NOLINT(cert-env33-c) */
+        skip();
+    program_rs(&rs);
+    assert_int_equal(system("echo 127.0.0.1 team.test >$DIR/hosts"), 0); /* NOLINT(cert-env33-c) */
+    program_shell(&reader, 30, 100,
+                  "exec unshare -rm sh -c 'mount --bind $DIR/hosts /etc/hosts && exec \"$P2PDI\" "
+                  "read 90010 --rs team.test:${RS##*:} --share $DIR/own --state $DIR/named-state'");
+    vt_wait(&reader, "See RFC 90077");
+    assert_int_equal(system("echo 127.0.0.2 team.test >$DIR/hosts"), 0); /* NOLINT(cert-env33-c) */
+    start_peer(&holder, "holder", "");
+    follow(&reader, "\t" ENTER, FOUND);
+    program_quit(&reader);
+    program_quit(&holder);
     program_quit(&rs);
 }
 

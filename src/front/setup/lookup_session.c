@@ -5,7 +5,6 @@
 #include "p2pdi/front/console/output.h"
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
-#include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/setup.h"
 
 #include "p2pdi/common/base/clock.h"
@@ -99,6 +98,7 @@ void lookup_session_find_peers(struct lookup_session *q, enum lookup_need need)
         .is_cancelled = q->is_cancelled,
         .cancelled_arg = q->callback_arg,
         .lookup = q->lookup,
+        .resolved_servers = &q->resolved_servers,
     };
     const enum peers_source source =
         active_peers_fetch(w, q->events, &question, &q->peers, &q->server_problem);
@@ -204,8 +204,10 @@ static void keep_other_peers(struct lookup_session *q, const struct lookup *old,
 
 bool lookup_session_renew_peers(struct lookup_session *q)
 {
-    const struct peers_request request = {
-        .purpose = PEERS_FOR_RENEWAL, .is_cancelled = is_cancelled, .cancelled_arg = q};
+    const struct peers_request request = {.purpose = PEERS_FOR_RENEWAL,
+                                          .is_cancelled = is_cancelled,
+                                          .cancelled_arg = q,
+                                          .resolved_servers = &q->resolved_servers};
     struct peer_table listed = {0}, fresh = {0};
     struct lookup *old = q->lookup;
     if (is_cancelled(q) || options_flag(q->context->options, OPT_CLASSIC))

@@ -28,6 +28,12 @@ struct responsive_servers {
     size_t count;
 };
 
+/* The addresses of the servers, each with the position of its name in the --rs list. */
+struct resolved_servers {
+    struct addr addrs[PEER_RS_MAX];
+    size_t item_indexes[PEER_RS_MAX], count;
+};
+
 struct peers_request {
     enum peers_purpose purpose;
     bool (*is_cancelled)(void *arg); /* interrupts the wait, like a signal; may be NULL */
@@ -36,6 +42,11 @@ struct peers_request {
     /* An array of PEER_RS_MAX that receives the open connections to the servers; may be NULL. */
     struct client **connections;
     struct responsive_servers *responsive_servers; /* output, initially empty; may be NULL */
+    /*
+     * Output; may be NULL. PEERS_FOR_RENEWAL needs it as input instead, because a wait for an
+     * unreachable name server is long and cannot be interrupted.
+     */
+    struct resolved_servers *resolved_servers;
 };
 
 enum peers_source {

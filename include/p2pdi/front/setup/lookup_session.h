@@ -6,6 +6,7 @@
 #define P2PDI_SETUP_LOOKUP_SESSION_H
 
 #include "p2pdi/front/console/table.h"
+#include "p2pdi/front/setup/active_peers.h"
 #include "p2pdi/front/setup/nearby_server.h"
 
 #include "p2pdi/common/state/state.h"
@@ -39,6 +40,8 @@ struct lookup_session {
     struct problem server_problem; /* why no server listed peers; .what is "" if none was queried */
 
     /* The fields below are private to lookup_session.c. */
+    struct resolved_servers resolved_servers;
+
     struct peer_table silent_peers; /* taken out of `peers` by lookup_session_renew_peers */
     bool has_failed_server;         /* the server refused the request or did not respond */
     bool is_standalone;             /* no server is configured or running locally */
