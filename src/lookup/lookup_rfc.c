@@ -147,7 +147,20 @@ static bool is_any_rfc_index_known(const struct lookup *c)
     return c->gap_flags->peer_index_date_s != 0;
 }
 
-/* Looks up the standing of each reference, for info that came without the lineage of an index. */
+/* Returns the cards of the library that has an rfc-index.txt, or NULL. */
+static struct cards *open_index_cards(struct lookup *c)
+{
+    lookup_select_for_rfc_index(c, CARDS_INDEX);
+    if (!lookup_has_rfc_index(c->current_library) ||
+        lookup_run_query(c, CARDS_INDEX | CARDS_TEXTS, NULL, NULL) != DI_OK)
+        return NULL;
+    return c->current_library->sources.cards;
+}
+
+/*
+ * Looks up the standing of each reference, for info that came without the lineage of an index. Asks
+ * the peers only about the references that a local index does not list.
+ */
 static enum di_err add_obsolete_references(struct lookup *c, struct lookup_rfc *doc)
 {
     const struct number_set *lists = doc->info.related_rfcs;
@@ -156,6 +169,16 @@ static enum di_err add_obsolete_references(struct lookup *c, struct lookup_rfc *
     number_set_add_all(&all, &lists[INFO_NORMATIVE]);
     number_set_add_all(&all, &lists[INFO_INFORMATIVE]);
     number_set_add_all(&all, &lists[INFO_UNDIVIDED]);
+    struct cards *cards = open_index_cards(c);
+    for (size_t i = all.count; cards != NULL && i > 0; i--) {
+        const uint32_t rfc = all.numbers[i - 1];
+        struct rfc_card card;
+        if (!cards_get(cards, rfc, &card) || card.year == 0)
+            continue;
+        if (lineage_is_obsolete(cards_lineage(cards), rfc))
+            (void)number_set_add(&doc->info.obsolete_references, rfc);
+        number_set_remove(&all, rfc);
+    }
     lookup_expect(c, LOOKUP_EXPECT_STANDING, all.numbers, all.count);
     for (size_t i = 0; i < all.count && err == DI_OK; i++) {
         struct rfc_notes notes = {0};
@@ -184,7 +207,7 @@ static enum di_err add_standing(struct lookup *c, struct lookup_rfc *doc)
         err = add_notes(c, doc);
     }
     if (err == DI_OK && (doc->loaded_parts & LOOKUP_OBSOLETE_REFERENCES) != 0 &&
-        !info->has_rfc_index && is_any_rfc_index_known(c))
+        !info->has_rfc_index && !info->has_peer_lineage && is_any_rfc_index_known(c))
         err = add_obsolete_references(c, doc);
     if (!info->has_rfc_index && doc->notes.has_index) {
         number_set_fini(&lists[INFO_CURRENT]);

@@ -210,8 +210,10 @@ static void add_peer_info(const struct search_sources *s, struct rfc_info *info,
     remote_peers_query_needed(o, &held, has_local_result, slice_of(path));
     for (struct remote_peer *p = o->items; p < o->items + o->count; p++) {
         struct rfc_info theirs;
-        if (!is_index_signed && (p->state == REMOTE_RESPONDED || p->state == REMOTE_NOT_NEEDED))
+        if (!is_index_signed && (p->state == REMOTE_RESPONDED || p->state == REMOTE_NOT_NEEDED)) {
             lineage_add_all(lineage, &p->holdings.lineage);
+            info->has_peer_lineage |= p->holdings.index_date_s != 0;
+        }
         if (p->state != REMOTE_RESPONDED)
             continue;
         if (search_json_read_info(buf_slice(&p->response), &theirs) && theirs.card.rfc == rfc)

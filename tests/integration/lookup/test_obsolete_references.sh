@@ -31,6 +31,16 @@ mkdir empty
 expect 0 far info 101-120 --share empty --rs "$rs" --trace
 has far.err 'GET /holdings.json'
 has_not far.err 'GET /cards.json' 'GET /notes.json'
+# The holdings suffice even if the peer has no text that the library lacks.
+mkdir texts
+cp a.rfcs/rfc1*.txt texts
+expect 0 same info 101-120 --share texts --rs "$rs" --trace
+has_not same.err 'GET /cards.json'
+# A draft's references stay on this machine if the index lists them, even without errata.json.
+cp a.rfcs/rfc101.txt draft-a-loft-01.txt
+expect 0 draft info draft-a-loft-01.txt --share a.rfcs --rs "$rs" --trace
+has draft.log 'Normative     10 (obsolete), 30'
+has_not draft.err 'GET /'
 say a quit
 ended a 0
 
@@ -55,7 +65,7 @@ mkdir project
 cp -r b.rfcs project/rfcs
 (cd project && expect 0 "$work/second" info 101-120 --rs "$rs")
 
-for name in own far split second; do
+for name in own far same split second; do
     for row in 'Normative     10 (obsolete), 30' 'Informative   20 (obsolete)'; do
         [[ $(grep -cxF "$row" $name.log) == 20 ]] || fail "$name: not every RFC has '$row': $(cat $name.log)"
     done

@@ -71,7 +71,8 @@ struct rfc_info {
     bool is_unchecked; /* with --trust: not fully verified by the signed list */
     enum rfc_absence absence;
     struct info_changes changes;
-    bool has_rfc_index; /* the related RFCs come from a complete rfc-index.txt */
+    bool has_rfc_index;    /* the related RFCs come from a complete rfc-index.txt */
+    bool has_peer_lineage; /* obsolete_references includes what a peer's rfc-index.txt says */
     enum rfc_standing standing;
     struct info_section {
         char number[RFC_SECTION_SIZE], title[RFC_TITLE_SIZE];
