@@ -30,7 +30,7 @@ indexed "$at"
 mkdir empty
 expect 0 far info 101-120 --share empty --rs "$rs" --trace
 has far.err 'GET /holdings.json'
-has_not far.err 'GET /cards.json' 'GET /notes.json'
+has_not far.err 'GET /cards.json'
 # The holdings suffice even if the peer has no text that the library lacks.
 mkdir texts
 cp a.rfcs/rfc1*.txt texts
@@ -53,7 +53,8 @@ offer b 21
 indexed "$at"
 start_peer c --search=no
 offer c 0
-expect 0 split info 101-120 --share empty --rs "$rs"
+expect 0 split info 101-120 --share empty --rs "$rs" --trace
+(($(grep -c 'GET /notes' split.err) < 20)) || fail "the notes are requested one by one; see split.err"
 say b quit
 say c quit
 ended b 0
