@@ -149,20 +149,24 @@ TEST(the_size_decides_which_panes_are_shown)
     }
 }
 
-/* After any sizes, the screen at 80x24 is what it is when started at 80x24. */
 TEST(the_help_is_wrapped_again_when_the_terminal_shrinks)
 {
     struct vt v;
 
     vt_open(&v, SCENE_PEER, 48, 160, NULL);
-    vt_send(&v, "?");
+    vt_send(&v, "?/quit from any" ENTER);
+    vt_wait(&v, "quit from any screen");
+    vt_send(&v, "g");
     vt_wait(&v, "Legend: second line");
     vt_resize(&v, 48, 80);
     vt_wait(&v, "    client takes no worker");
+    vt_send(&v, "n"); /* the search has survived */
+    vt_wait(&v, "quit from any screen");
     vt_send(&v, "q");
     vt_stop(&v);
 }
 
+/* After any sizes, the screen at 80x24 is what it is when started at 80x24. */
 TEST(many_resizes_leave_no_garbage)
 {
     struct prng prng;

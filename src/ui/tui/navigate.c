@@ -372,13 +372,17 @@ void navigate_to_help(struct app *a)
 void navigate_rewrap_help(struct app *a)
 {
     const size_t top_line = a->help.location.top_line;
+    char search_text[PROMPT_PATTERN_SIZE];
 
     if (a->help.document == NULL || !a->is_help_for_keys || a->prompt.kind != PROMPT_CLOSED)
         return;
+    memcpy(search_text, a->help.search_text, sizeof(search_text));
     reader_close(&a->help);
     navigate_to_help(a);
-    if (a->help.document != NULL)
-        reader_jump_to_line(&a->help, DI_MIN(top_line, a->help.text->count - 1));
+    if (a->help.document == NULL)
+        return;
+    memcpy(a->help.search_text, search_text, sizeof(search_text));
+    a->help.location.top_line = DI_MIN(top_line, a->help.text->count - 1);
 }
 
 void navigate_to_pager(struct app *a)
