@@ -168,6 +168,32 @@ STAGE_TEST(the_totals_do_not_wait_for_a_holder_that_is_gone)
     });
 }
 
+static bool has_saved_total(struct vt *v, void *arg)
+{
+    (void)v;
+    (void)arg;
+    /* NOLINTNEXTLINE(cert-env33-c) */
+    return system("grep -q 'total: 2 RFCs, 100 kB' \"$DIR\"/taker-state/*/log") == 0;
+}
+
+STAGE_TEST(quitting_halfway_puts_the_totals_into_the_saved_log)
+{
+    start_two_holders("--manual");
+    stage_play((const struct stage_step[]){
+        {OTHER, FREEZE, ""},
+        {TAKER, PRESS, ":get 90001 90002 90009" ENTER},
+        {TAKER, SOON, "90009 Sample *requested"},
+        {TAKER, HURRY, "RFC 90001 from peer 1: 50 kB"},
+        {TAKER, HURRY, "RFC 90002 from peer 1: 50 kB"},
+        {TAKER, PRESS, "q"},
+        {TAKER, SEE, "Quit?"},
+        {0},
+    });
+    assert_false(has_saved_total(NULL, NULL));
+    vt_send(stage_screen(TAKER), "y");
+    vt_wait_for(stage_screen(TAKER), "a total in the saved log", has_saved_total, NULL);
+}
+
 STAGE_TEST(an_empty_peer_list_is_stated)
 {
     stage_play((const struct stage_step[]){
