@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/minmax.h"
+#include "p2pdi/library/store/foreign.h"
 #include "p2pdi/library/store/library.h"
 #include "p2pdi/lookup/fulltext/indexer.h"
 #include "p2pdi/peer/catalog/catalog.h"
@@ -146,13 +147,17 @@ static enum di_err find_text(const struct render_context *source, struct rendere
 
 /*
  * Should this request scan the library for new RFCs? Usually the indexer does that, but a small
- * library is quick enough to scan without waiting for it.
+ * library is quick enough to scan without waiting for it. A guard hides a text that has changed since
+ * the last scan, so without an indexer, every page needs one.
  */
 static bool should_scan_for_texts(const struct renderer *w, const struct page_request *v)
 {
+    const struct peer_env *env = w->host->env;
     const bool is_listed = w->indexer != NULL && !indexer_has_pending_work(w->indexer);
-    return (v->route->needs & NEEDS_ONLY_CARDS) && !is_listed && w->host->env->library != NULL &&
-           library_count(w->host->env->library) <= SMALL_LIBRARY_MAX;
+    const bool needs_scan = (v->route->needs & NEEDS_ONLY_CARDS) ||
+                            (w->indexer == NULL && foreign_is_guarded(env->cfg.library));
+    return needs_scan && !is_listed && env->library != NULL &&
+           library_count(env->library) <= SMALL_LIBRARY_MAX;
 }
 
 /*

@@ -109,6 +109,12 @@ start_unchosen --search=no
 tells_nothing 14
 ended a 0
 
+echo 'without an indexer, an RFC whose times changed while no peer ran keeps its card'
+touch -d '2 years ago' rfcs/rfc8601.txt
+start_unchosen --search=no
+shows info/8601.json 'Document Number 8601'
+ended a 0
+
 echo 'a chosen directory offers everything'
 mv rfc0014.txt rfcs
 start_unchosen --share rfcs
