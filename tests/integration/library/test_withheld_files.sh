@@ -136,3 +136,23 @@ owner_finds
 tells_nothing 15
 owner_finds
 shows 'search.json?q=document' '"rfc":8606'
+kill "${pid[viewer]}"
+rm "$HOME/remembered/rfc15.txt"
+
+echo "\`open\` guards the library of a running peer only if that peer does"
+# view NAME: `open` starts its own server, since there is a second library.
+view() {
+    start "$1" open --json --rs 127.0.0.1:1
+    event "$1" page
+    at=$(field url | cut -d / -f 3)
+    has "$1.err" 'to this machine only'
+}
+start_unchosen
+proposal rfcs/rfc0014.txt 14
+view guarded_viewer
+is_served rfc8601.txt
+tells_nothing 14
+ended a 0
+start_unchosen --share rfcs
+view chosen_viewer
+eventually tells read/14
