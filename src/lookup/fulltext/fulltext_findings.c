@@ -255,11 +255,11 @@ static void find_updates(struct fulltext *f, struct search_hit *hit)
 
 void fulltext_find_updates(struct fulltext *f, struct search_hit *const *hits, size_t count)
 {
-    db_run_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
+    db_batch_reads(&f->db, true);
     cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         if (hits[i]->updaters.count > 0)
             find_updates(f, hits[i]);
     cards_batch_reads(f->cards, false);
-    db_end(&f->db);
+    db_batch_reads(&f->db, false);
 }

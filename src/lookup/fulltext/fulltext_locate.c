@@ -362,7 +362,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
     bool needs_passages[SEARCH_LIMIT_MAX] = {0};
     struct search_query loose = *q;
     double equal[QUERY_TERMS_MAX];
-    db_run_script(&f->db, "BEGIN"); /* otherwise each statement locks the file */
+    db_batch_reads(&f->db, true);
     cards_batch_reads(f->cards, true);
     for (size_t i = 0; i < count; i++)
         needs_passages[i] = copy_known_score(q, known, hits[i]->rfc, &scores[i]);
@@ -389,7 +389,7 @@ void fulltext_locate_sections(struct fulltext *f, const struct search_query *q,
                       hits[i]);
     }
     cards_batch_reads(f->cards, false);
-    db_end(&f->db);
+    db_batch_reads(&f->db, false);
     buf_fini(&l.headings);
     passages_fini(&l.passages);
 }

@@ -422,7 +422,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
                      struct scores *out)
 {
     struct scoring_pass s = {.index = f, .query = q, .scores = out};
-    db_run_script(&f->db, "BEGIN");
+    db_batch_reads(&f->db, true);
     cards_batch_reads(f->cards, true);
     fulltext_indexed_rfcs(f, &out->searched_rfcs);
     s.candidate_slots = calloc(CITED_END + out->searched_rfcs.count + 1, sizeof *s.candidate_slots);
@@ -441,7 +441,7 @@ void fulltext_scores(struct fulltext *f, const struct search_query *q, unsigned 
             score(&s, parts);
     }
     cards_batch_reads(f->cards, false);
-    db_end(&f->db);
+    db_batch_reads(&f->db, false);
     number_set_fini(&s.changed_rfcs);
     free(s.candidate_slots);
     free(s.candidates);
