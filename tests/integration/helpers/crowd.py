@@ -26,9 +26,9 @@ def server_of(addresses, holds=None):
     return StandIn({"PQUERY": answer})
 
 
-def asked(server, words, state=None):
+def asked(server, words, **options):
     """Returns what the command prints, and what it says on standard error."""
-    done = command(*words.split(), "--rs", server.address, "--share", library(), state=state)
+    done = command(*words.split(), "--rs", server.address, "--share", library(), **options)
     return done.stdout, Path("command.err").read_text()
 
 

@@ -34,7 +34,7 @@ def the_only_holder_is_found_at_the_end_of_a_full_list():
     server = server_of([*seats(crowd.port, LIMIT - 1), HOLDER])
     with real_holder():
         for words in "ls", "read 7", "info 7", "search pigeon":
-            printed, said = asked(server, words)
+            printed, said = asked(server, words, patience_factor=5)  # one thread answers up to 3,000 requests
             assert "Pigeon Post" in printed and "incomplete" not in said, (words, printed, said)
     same([r.first for r in crowd.requests if "pigeon" in r.first], [], "peers without texts got the words")
 
@@ -58,7 +58,7 @@ def a_full_list_is_remembered_for_the_time_without_a_server():
     with real_holder():
         for answer in server.answers["PQUERY"], reply(status=500):
             server.answers["PQUERY"] = answer
-            printed, said = asked(server, "read 7", state)
+            printed, said = asked(server, "read 7", state=state)
             assert "Pigeon Post" in printed, said
     assert "trying the last known peers" in said, said
 

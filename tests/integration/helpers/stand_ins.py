@@ -205,11 +205,11 @@ def library(numbers=(), directory=None):
     return directory
 
 
-def command(*args, state=None):
+def command(*args, state=None, patience_factor=1):
     """Runs p2pdi to its end."""
     with open("command.err", "w") as err:
         result = subprocess.run([os.environ["P2PDI"], *args], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                stderr=err, text=True, timeout=PATIENCE_S,
+                                stderr=err, text=True, timeout=patience_factor * PATIENCE_S,
                                 env={**os.environ, "P2PDI_STATE": str((state or library()).resolve())})
     errors = Path("command.err").read_text(errors="replace")
     COMMANDS.append(f"{time.monotonic():.3f} s: {args!s:.300} exited with {result.returncode}\n"
