@@ -6,6 +6,7 @@
 #include "source_text.h"
 
 #include "p2pdi/common/system/system.h"
+#include "p2pdi/library/store/foreign.h"
 #include "p2pdi/library/store/library.h"
 
 #include <dirent.h>
@@ -264,20 +265,22 @@ static int compare_entries(const void *a, const void *b)
 
 /*
  * Lists a directory in name order, like scandir. Skips the bulk of a library by name alone, since
- * sorting and examining those files would take several times as long as the rest of a check.
+ * sorting and examining those files would take several times as long as the rest of a check. In a
+ * checkout, the project's own proposals may be among them.
  */
 static int list_directory(struct tree_walk *w, const char *dir, const char *slash,
                           struct dirent ***out)
 {
     const int count = scandir(dir, out, NULL, NULL);
+    const bool is_bulk = w->is_in_library && count >= BULK_ENTRIES && !foreign_is_in_checkout(dir);
     char path[PATH_MAX] = "";
     int kept = 0;
 
     for (int i = 0; i < count; i++) {
         struct dirent *entry = (*out)[i];
 
-        if (count < BULK_ENTRIES || entry->d_type != DT_REG ||
-            !has_library_rules(w, entry->d_name) || !library_is_copy_name(entry->d_name)) {
+        if (!is_bulk || entry->d_type != DT_REG || !has_library_rules(w, entry->d_name) ||
+            !library_is_copy_name(entry->d_name)) {
             (*out)[kept++] = entry;
             continue;
         }
