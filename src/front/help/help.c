@@ -102,7 +102,8 @@ static const struct option_text default_texts[] = {
     {OPT_PRECOMPRESS, ON(PEER), "yes"},
     {OPT_PRECOMPRESS, ON(MIRROR), "no"},
     {OPT_UP, ON(EXPERIMENT),
-     "the rate at which the centralised task takes about 8 seconds, but at least 100k; no limit "
+     "the rate at which the centralised task takes about 8 seconds (longer above ten peers), but "
+     "at least 100k; no limit "
      "with --machines"},
     {OPT_UP, ON_ALL, "no limit"},
     {OPT_DOWN, ON_ALL, "no limit"},
