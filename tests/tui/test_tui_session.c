@@ -317,7 +317,7 @@ TEST(a_newcomer_finds_reads_follows_and_downloads)
         {0, ESC, DRAWS, "back at the next reference"},
         {0, "q\\caching" ENTER, HIDES, "Other Matters"},
         {0, NULL, SHOWS, "Transfers  2 done"}, /* or these would count with the next download */
-        {0, "D", SHOWS, "about "}, /* when it will be over */
+        {0, "D", SHOWS, "about "},             /* when it will be over */
         {0, NULL, SHOWS, "6 of 6 done"},
         {0},
     };
