@@ -246,6 +246,20 @@ static void check_metrics(const struct stage_step *s)
     free(page);
 }
 
+/* Plays a SOON step. Its limit is on the steered clock, which creeps more slowly on a busy machine. */
+static void creep_until_expected(struct vt *v, struct stage_step *s)
+{
+    const int64_t until_us = steering->now_us + 2 * CLOCK_US_PER_S;
+
+    v->has_stopped_clock = false;
+    while (!vt_comes(v, is_as_expected, s)) {
+        if (steering->now_us < until_us)
+            continue;
+        vt_print(v);
+        fail_msg("waited in vain: %s", s->text);
+    }
+}
+
 static void take_step(struct stage_step s)
 {
     struct vt *v = &actors[s.actor].vt;
@@ -257,11 +271,13 @@ static void take_step(struct stage_step s)
     case PRESS:
         vt_send(v, s.text);
         break;
+    case SOON:
+        creep_until_expected(v, &s);
+        break;
     case SEE:
     case MISS:
-    case SOON:
     case HURRY:
-        v->has_stopped_clock = s.verb == SEE || s.verb == MISS;
+        v->has_stopped_clock = s.verb != HURRY;
         vt_wait_for(v, s.text, is_as_expected, &s);
         break;
     case CELLS:

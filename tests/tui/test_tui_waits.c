@@ -145,7 +145,6 @@ STAGE_TEST(the_latest_times_do_not_displace_a_download_without_a_holder)
         {OTHER, KILL, ""},
         {TAKER, HURRY, "90009 Sample *awaiting a holder"},
         {TAKER, PRESS, ":get 90001-90005 serial" ENTER "3z"},
-        /* One step may not take a minute, and the clock advances by a millisecond for each look. */
         {TAKER, SOON, "90001 Sample * done "},
         {TAKER, SOON, "90003 Sample * done "},
         {TAKER, SOON, "↓90005 *\n│ 90009 Sample *awaiting a holder *\n│ 90004 * done "},
