@@ -39,11 +39,11 @@ static int fail_with(int errnum)
 static int report_error(int fd)
 {
     static atomic_bool is_reported[10];
-    char link[32], path[PATH_MAX] = "";
-    (void)snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    if (is_disk("evicted") || readlink(link, path, sizeof path - 1) < 0)
+    char path[32], target[PATH_MAX] = "";
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+    if (is_disk("evicted") || readlink(path, target, sizeof target - 1) < 0)
         return 0;
-    const char *name = strstr(path, "rfc86");
+    const char *name = strstr(target, "rfc86");
     if (name == NULL || name[6] != '5' || atomic_exchange(&is_reported[name[5] - '0'], true))
         return 0;
     return fail_with(EIO);
