@@ -192,6 +192,11 @@ static void set_clock(int64_t at_us)
                 have_all_looked, NULL);
 }
 
+void stage_pass_second(void)
+{
+    set_clock(steering->now_us + CLOCK_US_PER_S);
+}
+
 static void start(enum actor actor, const char *options)
 {
     struct vt *v = &actors[actor].vt;

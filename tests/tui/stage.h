@@ -50,6 +50,8 @@ int stage_teardown(void **state);
 
 /* Carries out the steps up to one without a text. */
 void stage_play(const struct stage_step *steps);
+/* Moves the clock on by a second, and waits until all screens have looked. */
+void stage_pass_second(void);
 /* Returns the actor's terminal, which a test may resize; NULL if the actor is not running. */
 struct vt *stage_screen(enum actor actor);
 /* Does the actor's screen, as it is, have the pattern? */

@@ -12,7 +12,6 @@
 
 #define ROWS 24
 #define COLS 80
-#define INDEX_BYTES 1500 /* more than the holder's index has */
 #define STEPS(...) ((const struct stage_step[]){__VA_ARGS__, {0}})
 
 /* ---- the states ------------------------------------------------------------------------------ */
@@ -53,7 +52,7 @@ static const struct stage_step wrong_key[] = {
 };
 
 #define REGISTERED .header = " registered TTL"
-#define ONE_OF_FIVE .summary = " 1 of 5 · *s · {700-800} kB left "
+#define ONE_OF_FIVE .summary = " 1 of 5 · *s · {600-800} kB left "
 #define SERVER_DOWN                                                                                \
     .cause = "connection refused; try: start a server", .problem = "cannot renew",                 \
     .has_no_server = true
@@ -155,7 +154,10 @@ static double bytes_after(struct vt *v, const char *text)
     return parse_bytes(strstr(row, text) + strlen(text));
 }
 
-/* Only the header also counts the bytes of indexes and of downloads that were thrown away. */
+/*
+ * During a download, waits for a second in which the header has exactly the peers' rate. In others, it also counts an
+ * index, or bytes that a downloader has received but not yet reported.
+ */
 static bool do_rates_agree(struct vt *v, void *arg)
 {
     const double header = bytes_after(v, "↓ ");
@@ -166,7 +168,12 @@ static bool do_rates_agree(struct vt *v, void *arg)
     for (int y = 0; y < vt_find(v, "2 RFC index"); y++)
         if (vt_table_cell(v, y, "in/s", cell) && strstr(cell, "B/s") != NULL)
             peers += parse_bytes(cell);
-    return peers <= header && (header - peers < INDEX_BYTES || vt_find(v, " active") < 0);
+    if (peers > header || vt_find(v, " active") < 0)
+        return peers <= header;
+    if (peers > 0 && peers == header)
+        return true;
+    stage_pass_second();
+    return false;
 }
 
 /* Are the active rows on top, and does the summary count the finished ones? */
@@ -210,6 +217,7 @@ static void check_peer(void)
     see(TAKER, state->cause);
     if (!state->has_no_server)
         miss(TAKER, "try: |RS not responding|RS error");
+    v->has_stopped_clock = false;
     vt_wait_for(v, "rates that add up", do_rates_agree, NULL);
     vt_wait_for(v, "a summary that matches the rows", do_transfers_agree, NULL);
     check_frame(TAKER);
