@@ -27,9 +27,9 @@ eventually has_hashes
 say holder quit
 ended holder 0
 
-# In a session of its own, Linux does not weigh the low priority of the work against other tests.
+patience=$((5 * patience)) # compressing takes seconds of processor time, and this test shares the processors with dozens
 # LeakSanitizer cannot work on a process that is watched.
-printf '#!/bin/bash\nASAN_OPTIONS=%q exec setsid strace -D -f -o /dev/null -P %q -e trace=pread64 -e inject=pread64:error=EIO %q "$@"\n' \
+printf '#!/bin/bash\nASAN_OPTIONS=%q exec strace -D -f -o /dev/null -P %q -e trace=pread64 -e inject=pread64:error=EIO %q "$@"\n' \
     "${ASAN_OPTIONS-}:detect_leaks=0" "$work/holder.rfcs/rfc1.txt" "$P2PDI" >failing
 chmod +x failing
 P2PDI=$work/failing start_peer holder -v --search=no

@@ -5,6 +5,9 @@
 #include "p2pdi/common/base/bg_task.h"
 #include "p2pdi/common/base/clock.h"
 
+#include <stdlib.h>
+#include <sys/resource.h>
+
 static _Atomic(unsigned) pauses;
 static _Atomic(unsigned) busy_pauses; /* somebody is served during each of the next so many */
 static _Atomic(int64_t) now_us = 1, begun_us;
@@ -86,4 +89,30 @@ TEST(patient_work_begins_when_nobody_is_served_or_its_patience_ends_or_it_is_hur
     assert_int_equal(delay_s(10, 3, false), rest_s + 3);
     assert_int_equal(delay_s(10, 100, false), rest_s + 10);
     assert_int_equal(delay_s(10, 100, true), 0);
+}
+
+static bool note_niceness(void *arg)
+{
+    *(int *)arg = getpriority(PRIO_PROCESS, 0); /* on Linux, that of the calling thread */
+    return false;
+}
+
+static int niceness_of_work(void)
+{
+    struct bg_task c;
+    int niceness = 0;
+
+    bg_task_init(&c, note_niceness, &niceness);
+    assert_int_equal(bg_task_start(&c, "chore"), DI_OK);
+    WAIT_UNTIL(!bg_task_is_pending(&c));
+    bg_task_fini(&c);
+    return niceness;
+}
+
+TEST(work_has_the_lowest_priority_except_in_tests)
+{
+    assert_int_equal(setenv("P2PDI_KEEP_PRIORITY", "yes", 1), 0);
+    assert_int_equal(niceness_of_work(), getpriority(PRIO_PROCESS, 0));
+    assert_int_equal(unsetenv("P2PDI_KEEP_PRIORITY"), 0);
+    assert_int_equal(niceness_of_work(), 19);
 }
