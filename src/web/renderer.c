@@ -148,16 +148,17 @@ static enum di_err find_text(const struct render_context *source, struct rendere
 /*
  * Should this request scan the library for new RFCs? Usually the indexer does that, but a small
  * library is quick enough to scan without waiting for it. A guard hides a text that has changed since
- * the last scan, so without an indexer, every page needs one.
+ * the last scan, so without an indexer, every page needs one. The cards then limit how often a
+ * large library is scanned.
  */
 static bool should_scan_for_texts(const struct renderer *w, const struct page_request *v)
 {
     const struct peer_env *env = w->host->env;
-    const bool is_listed = w->indexer != NULL && !indexer_has_pending_work(w->indexer);
-    const bool needs_scan = (v->route->needs & NEEDS_ONLY_CARDS) ||
-                            (w->indexer == NULL && foreign_is_guarded(env->cfg.library));
-    return needs_scan && !is_listed && env->library != NULL &&
-           library_count(env->library) <= SMALL_LIBRARY_MAX;
+    if (env->library == NULL || (w->indexer != NULL && !indexer_has_pending_work(w->indexer)))
+        return false;
+    if (w->indexer == NULL && foreign_is_guarded(env->cfg.library))
+        return true;
+    return (v->route->needs & NEEDS_ONLY_CARDS) && library_count(env->library) <= SMALL_LIBRARY_MAX;
 }
 
 /*

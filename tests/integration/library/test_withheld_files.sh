@@ -115,6 +115,20 @@ start_unchosen --search=no
 shows info/8601.json 'Document Number 8601'
 ended a 0
 
+echo 'the same holds for a large library in a checkout'
+mkdir -p large/{.git,rfcs}
+awk 'BEGIN { for (n = 5001; n <= 6100; n++) {
+    file = "large/rfcs/rfc" n ".txt"
+    printf "Network Working Group\nRequest for Comments: %d\n\n\n          Memo %d\n\n1.  Birds\n\n   Doves.\n", n, n >file
+    close(file) } }'
+cd large
+expect 0 listed info 5001 --rs 127.0.0.1:1 --search=no
+touch -d '2 years ago' rfcs rfcs/*
+start_unchosen --search=no
+shows info/5001.json 'Memo 5001'
+ended a 0
+cd ..
+
 echo 'a chosen directory offers everything'
 mv rfc0014.txt rfcs
 start_unchosen --share rfcs
