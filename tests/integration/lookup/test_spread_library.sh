@@ -136,12 +136,12 @@ done
 touch -d '1 day ago' long.rfcs/*
 cp all/rfc-index.txt long.rfcs
 cp all/rfc10.txt short.rfcs
-start_peer long --search=no --up 4k
+start_peer long --search=no --up 1k
 offer long 900
 start_peer short
 offer short 1
 indexed "$at"
-with_factor 2 expect 0 info info 10 --share none --rs "$rs"
+with_factor 8 expect 0 info info 10 --share none --rs "$rs"
 has info.err '1 peer does not support searching'
 has_not info.err 'did not respond' 'may be obsolete'
 
