@@ -18,9 +18,12 @@ static char dir[64];
 static struct rs *rs;
 static void (*on_news)(void *arg); /* NULL: the server has no screen */
 
+/* The server keeps its port. A new one could be that of a stopped peer, which would then seem alive. */
+static uint16_t rs_port;
+
 static inline void restart(size_t records_max)
 {
-    struct rs_config cfg = {.listen_addr = addr_ipv4(127, 0, 0, 1, 0),
+    struct rs_config cfg = {.listen_addr = addr_ipv4(127, 0, 0, 1, rs_port),
                             .state_dir = dir,
                             .worker_count = 2,
                             .dead_after_us = 20 * CLOCK_US_PER_MS,
@@ -30,6 +33,7 @@ static inline void restart(size_t records_max)
     rs_stop(rs);
     if (rs_start(&cfg, &rs, why) != DI_OK)
         fail_msg("rs_start: %s", why);
+    rs_port = rs_addr(rs)->port;
 }
 
 static inline int setup(void **state)
@@ -37,6 +41,7 @@ static inline int setup(void **state)
     (void)state;
     snprintf(dir, sizeof(dir), "/tmp/test_rs.XXXXXX");
     assert_non_null(mkdtemp(dir));
+    rs_port = 0;
     restart(0);
     return 0;
 }
