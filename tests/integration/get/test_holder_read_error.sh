@@ -27,7 +27,7 @@ eventually has_hashes
 say holder quit
 ended holder 0
 
-patience=$((5 * patience)) # compressing takes seconds of processor time, and this test shares the processors with dozens
+allow_for_compression
 # LeakSanitizer cannot work on a process that is watched.
 printf '#!/bin/bash\nASAN_OPTIONS=%q exec strace -D -f -o /dev/null -P %q -e trace=pread64 -e inject=pread64:error=EIO %q "$@"\n' \
     "${ASAN_OPTIONS-}:detect_leaks=0" "$work/holder.rfcs/rfc1.txt" "$P2PDI" >failing

@@ -40,12 +40,7 @@ expect 4 page read 8605 --share docs --rs "$rs"
 has page.err 'its file in the library is unusable'
 
 # A new copy of a library gets its answers from a holder that has an index, and builds its own only without one.
-mkdir holder.rfcs
-awk 'BEGIN { for (n = 1; n <= 400; n++) {
-    file = "holder.rfcs/rfc" n ".txt"
-    printf "Request for Comments: %d\n\n\n          Memo %d\n\n1.  Birds\n\n   Doves%s.\n", n, n,
-        (n % 100 == 0 ? " and owls, see RFC 7" : "") >file
-    close(file) } }'
+memos holder.rfcs 1 400
 cp -r holder.rfcs copy
 start_peer holder
 offer holder 400
