@@ -319,6 +319,13 @@ void help_command(struct buf *out, enum command c)
     buf_printf(out, "\nExamples:\n  %s\n  %s\n", info->examples[0], info->examples[1]);
 }
 
+/* Would this option's default count as the user's choice, if it stood in a configuration file? */
+static bool is_choice_once_set(enum option_id id)
+{
+    return id == OPT_SHARE || id == OPT_RS || id == OPT_LISTEN || id == OPT_PRECOMPRESS ||
+           id == OPT_LIMIT;
+}
+
 void help_settings(struct buf *out, const struct options *o)
 {
     for (enum option_id i = 0; i < OPTION_COUNT; i++) {
@@ -336,9 +343,11 @@ void help_settings(struct buf *out, const struct options *o)
          */
         if (i == OPT_KEY && s->source == SOURCE_DEFAULT && access(s->value, F_OK) != 0)
             continue;
-        /* In a configuration file, this default would count as the choice of a library. */
-        if (i == OPT_SHARE && s->source == SOURCE_DEFAULT)
+        if (s->source == SOURCE_DEFAULT && is_choice_once_set(i))
             buf_append_str(out, "# ");
+        /* Without the command's name, these keys would mean something else in a file. */
+        if (i == OPT_LISTEN || (o->command == COMMAND_RS && (i == OPT_TUNNEL || i == OPT_UP)))
+            buf_printf(out, "%s.", command_info(o->command)->name);
         buf_printf(out, "%s = ", option_info(i)->name);
         const bool mirrors = o->command == COMMAND_MIRROR || options_flag(o, OPT_MIRROR);
         if (i == OPT_PRECOMPRESS && s->source == SOURCE_DEFAULT && mirrors)

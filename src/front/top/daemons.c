@@ -199,7 +199,10 @@ static enum di_err find_outside_root(struct daemons *s, const char *root)
 static enum di_err find_daemons(struct daemons *s, const struct options *o)
 {
     const struct setting *state = &o->settings[OPT_STATE];
-    const bool is_default = state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE;
+    char usual[STATE_PATH_SIZE]; /* a saved --print-config names it */
+    const bool is_default = state->source == SOURCE_DEFAULT || state->source == SOURCE_NONE ||
+                            (state->source == SOURCE_USER && state_default_root(usual) == DI_OK &&
+                             strcmp(state->value, usual) == 0);
     char *root = state->value == NULL ? NULL : realpath(state->value, NULL);
     enum di_err err = DI_OK;
 

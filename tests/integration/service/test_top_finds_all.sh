@@ -21,6 +21,9 @@ rs=127.0.0.1:$(field port)
 (cd elsewhere && exec "$P2PDI" peer --rs "$rs" --listen 127.0.0.1:0 --state relative </dev/null 2>../peer.err) &
 pid[peer]=$!
 says peer.err 'registered as'
+expect 0 printed peer --print-config # these settings name the default place, which restricts nothing
+install -D printed.log config/p2pdi/config
+export XDG_CONFIG_HOME=$work/config
 expect 0 all top --json
 [[ $(grep -c '"event":"service"' all.log) == 2 ]] || fail "it does not list both: $(<all.log)"
 has all.log '"kind":"rs"' '"kind":"peer"'

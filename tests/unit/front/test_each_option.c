@@ -153,8 +153,11 @@ static void check_printed(enum command c, enum option_id id)
     const char *name = option_info(id)->name, *value = sample_of(id)->good;
     char line[160];
     struct buf out;
+    const bool has_prefix = id == OPT_LISTEN || (c == COMMAND_RS && !takes_setting(c, id));
 
-    (void)snprintf(line, sizeof(line), "\n%s = %s  # --%s\n", name, value, name);
+    (void)snprintf(line, sizeof(line), "\n%s%s%s = %s  # --%s\n",
+                   has_prefix ? command_info(c)->name : "", has_prefix ? "." : "", name, value,
+                   name);
     EXPECT(load(c, id, SOURCE_COMMAND_LINE, value) == DI_OK);
     buf_init(&out, SIZE_MAX);
     buf_append_char(&out, '\n');
@@ -168,6 +171,61 @@ static void check_printed(enum command c, enum option_id id)
 TEST(print_config_shows_each_setting)
 {
     for_each_option(check_printed);
+}
+
+/* Saves what the command prints without any configuration. */
+static void save_defaults(enum command c, const char *path)
+{
+    struct problem problem = {0};
+    struct buf out;
+    FILE *file = fopen(path, "w");
+
+    assert_non_null(file);
+    assert_int_equal(options_load_file(&o, c, NULL, &problem), DI_OK);
+    buf_init(&out, SIZE_MAX);
+    help_settings(&out, &o);
+    assert_int_equal(fwrite(buf_bytes(&out), 1, out.len, file), out.len);
+    assert_int_equal(fclose(file), 0);
+    buf_fini(&out);
+    options_fini(&o);
+}
+
+static void check_unchanged(enum command c, const char *path)
+{
+    /* The program asks whether the user has set these, and not only for their values. */
+    static const enum option_id choices[] = {OPT_SHARE, OPT_RS, OPT_LISTEN, OPT_PRECOMPRESS,
+                                             OPT_LIMIT};
+    struct problem problem = {0};
+    struct options plain;
+
+    assert_int_equal(options_load_file(&plain, c, NULL, &problem), DI_OK);
+    assert_int_equal(options_load_file(&o, c, path, &problem), DI_OK);
+    for (enum option_id id = 0; id < OPTION_COUNT; id++) {
+        const char *before = options_text(&plain, id), *after = options_text(&o, id);
+
+        if (id != OPT_KEY) /* its default lies beside the configuration file */
+            EXPECT(before == after ||
+                   (before != NULL && after != NULL && strcmp(before, after) == 0));
+    }
+    for (size_t i = 0; i < sizeof(choices) / sizeof(choices[0]); i++) {
+        const enum option_id id = choices[i];
+
+        EXPECT(o.settings[id].source == plain.settings[id].source);
+    }
+    options_fini(&o);
+    options_fini(&plain);
+}
+
+TEST(the_saved_defaults_of_one_command_change_no_command)
+{
+    char path[4096];
+
+    (void)snprintf(path, sizeof(path), "%s/printed.conf", getenv("HOME"));
+    for (enum command printer = 0; printer < COMMAND_COUNT; printer++) {
+        save_defaults(printer, path);
+        for (enum command c = 0; c < COMMAND_COUNT; c++)
+            check_unchanged(c, path);
+    }
 }
 
 static bool selects_library_or_network(enum option_id id)
