@@ -212,7 +212,12 @@ bool content_check_is_failed_copy(struct slice head)
 
     content_check_feed(&t, head);
     memcpy(text, t.head, t.head_len);
-    return t.head_len == 0 || t.longest_nul_run == t.size_bytes || scan_word(text, html_tags) > 0 ||
+    /* A draft in Markdown may begin with one of these tags, but is no complete page. */
+    const bool may_be_draft = scan_word(text, "<!--|<div|<h1|<a ") > 0 &&
+                              strcasestr(text, "<html") == NULL &&
+                              strcasestr(text, "<!doctype") == NULL;
+    return t.head_len == 0 || t.longest_nul_run == t.size_bytes ||
+           (scan_word(text, html_tags) > 0 && !may_be_draft) ||
            is_error_message((struct slice){t.head, t.head_len}, text);
 }
 
