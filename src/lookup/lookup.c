@@ -99,7 +99,7 @@ void lookup_free(struct lookup *c)
 enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsigned parts)
 {
     const unsigned flags = CARDS_NO_WAIT | (c->cfg.accepts_stale_cards ? CARDS_ACCEPT_STALE : 0U) |
-                           (c->cfg.is_for_web_page ? CARDS_FOR_OTHERS : 0U);
+                           (c->cfg.is_for_web_page ? 0U : CARDS_FOR_OWNER);
     /* A peer's indexer lists only the peer's own library. */
     const bool skips_listing =
         c->cfg.skips_library_scan && (l == c->libraries || c->cfg.indexer == NULL);
@@ -114,7 +114,7 @@ enum di_err lookup_open_cards(struct lookup *c, struct lookup_library *l, unsign
                                  : cards_open(&l->context, file_parts | flags, &l->sources.cards);
     enum di_err err = file_err;
     if (err != DI_OK && err != DI_CANCELLED)
-        err = cards_open(&l->context, parts | (flags & CARDS_FOR_OTHERS) | CARDS_IN_MEMORY,
+        err = cards_open(&l->context, parts | (flags & CARDS_FOR_OWNER) | CARDS_IN_MEMORY,
                          &l->sources.cards);
     lookup_begin_step(c, NULL);
     l->cards_err = err == DI_OK && file_err != DI_IN_USE ? file_err : DI_OK;

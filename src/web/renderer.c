@@ -156,7 +156,7 @@ static bool should_scan_for_texts(const struct renderer *w, const struct page_re
     const struct peer_env *env = w->host->env;
     if (env->library == NULL || (w->indexer != NULL && !indexer_has_pending_work(w->indexer)))
         return false;
-    if (w->indexer == NULL && foreign_is_guarded(env->cfg.library))
+    if (w->indexer == NULL && foreign_guard_of(env->cfg.library) == GUARD_ALL)
         return true;
     return (v->route->needs & NEEDS_ONLY_CARDS) && library_count(env->library) <= SMALL_LIBRARY_MAX;
 }

@@ -17,6 +17,7 @@ struct rfc_index {
     struct rfc_table table;
     struct scope_entries own_entries, learned_entries;
     size_t second_hand_count; /* live entries reported by a peer other than their holder */
+    size_t withheld_count;    /* live own entries that are withheld */
     size_t entries_max;
     struct change_log changes_all, changes_own;
     struct expiry_wheel expiry;

@@ -116,7 +116,8 @@ static void find_other_formats(struct fetch_slot *t, struct other_formats *c)
     enum di_err err = DI_OK; /* unresponsive peers are simply skipped */
     struct tui_fetch_status status;
 
-    catalog_walk(peer_modules(t->owner->peer).catalog, RFC_SCOPE_OWN, NULL, visit_local_entry, c);
+    catalog_walk(peer_modules(t->owner->peer).catalog, RFC_SCOPE_DASHBOARD, NULL, visit_local_entry,
+                 c);
     lock_acquire(&t->owner->lock);
     status = t->status;
     lock_release(&t->owner->lock);

@@ -3,7 +3,6 @@
 
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/library/companion/trust.h"
-#include "p2pdi/rfc/metadata/first_page.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -55,14 +54,14 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
 /* ---- notifications --------------------------------------------------------------------------- */
 
 /* A text that differs from the signed list is hidden but kept, since a later list may allow it. */
-static bool is_withheld(const struct library_doc *doc)
+static bool is_untrusted(const struct library_doc *doc)
 {
     return doc->format == LIBRARY_TXT && trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
 }
 
 static void notify_doc(struct library *lib, const struct doc *d)
 {
-    if (!is_withheld(&d->pub)) {
+    if (!is_untrusted(&d->pub)) {
         lib->events.added(lib->arg, &d->pub);
         return;
     }
@@ -74,8 +73,7 @@ static void notify_doc(struct library *lib, const struct doc *d)
 static const struct doc *find_preferred_format(struct library *lib, uint32_t rfc)
 {
     const struct doc *d = NULL;
-    const int format_count = lib->is_guarded ? 1 : LIBRARY_FORMATS; /* see is_foreign_locked */
-    for (int f = 0; f < format_count && d == NULL; f++)
+    for (int f = 0; f < LIBRARY_FORMATS && d == NULL; f++)
         d = doc_table_peek(lib, doc_key(rfc, (enum library_format)f));
     return d;
 }
@@ -87,6 +85,7 @@ static const struct doc *find_preferred_format(struct library *lib, uint32_t rfc
 static void notify_put(struct library *lib, const struct doc *old, const struct doc *d)
 {
     bool is_known = old != NULL && sha256_equal(&old->pub.sha256, &d->pub.sha256) &&
+                    old->pub.is_withheld == d->pub.is_withheld &&
                     strcmp(old->pub.title, d->pub.title) == 0;
     if (!is_known && (d->pub.format == LIBRARY_TXT || find_preferred_format(lib, d->pub.rfc) == d))
         notify_doc(lib, d);
@@ -158,29 +157,28 @@ void doc_table_remove(struct library *lib, uint32_t key)
     library_doc_unref(&d->pub);
 }
 
-/*
- * Is d a PDF, HTML or XML file for which no recognised text vouches? It stays in the table, since
- * that text may come later. A guarded library has no other texts in its table.
- */
-static bool is_foreign_locked(struct library *lib, const struct library_doc *d)
-{
-    return lib->is_guarded && d->format != LIBRARY_TXT &&
-           (d->rfc < FIRST_PAGE_HEADER_COUNTS_FROM ||
-            find_locked(&lib->table, doc_key(d->rfc, LIBRARY_TXT)) == NULL);
-}
-
-const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f)
+const struct library_doc *library_get_for_owner(struct library *lib, uint32_t rfc,
+                                                enum library_format f)
 {
     if (rfc == 0 || rfc > RFC_NUMBER_MAX)
         return NULL;
     lock_acquire(&lib->table.lock);
     struct doc *d = find_locked(&lib->table, doc_key(rfc, f));
-    if (d != NULL && (is_withheld(&d->pub) || is_foreign_locked(lib, &d->pub)))
+    if (d != NULL && is_untrusted(&d->pub))
         d = NULL;
     if (d != NULL)
         (void)doc_ref(d);
     lock_release(&lib->table.lock);
     return d == NULL ? NULL : &d->pub;
+}
+
+const struct library_doc *library_get(struct library *lib, uint32_t rfc, enum library_format f)
+{
+    const struct library_doc *doc = library_get_for_owner(lib, rfc, f);
+    if (doc == NULL || !doc->is_withheld)
+        return doc;
+    library_doc_unref(doc);
+    return NULL;
 }
 
 size_t library_count(struct library *lib)
@@ -207,7 +205,8 @@ enum di_err library_get_texts(struct library *lib, uint64_t max_bytes,
     lock_acquire(&lib->table.lock);
     *out = calloc((size_t)HASH_COUNT(lib->table.docs) + 1, item_size);
     for (struct doc *d = lib->table.docs; d != NULL && *out != NULL; d = d->hh.next)
-        if (d->pub.format == LIBRARY_TXT && d->pub.size_bytes <= max_bytes && !is_withheld(&d->pub))
+        if (d->pub.format == LIBRARY_TXT && d->pub.size_bytes <= max_bytes && !d->pub.is_withheld &&
+            !is_untrusted(&d->pub))
             (*out)[(*count)++] = &doc_ref(d)->pub;
     lock_release(&lib->table.lock);
     if (*out == NULL)

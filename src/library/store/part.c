@@ -107,7 +107,7 @@ enum di_err part_extend(struct library_part *p, int fd, uint64_t end)
 static bool is_foreign(const struct library *lib, const char *name, uint32_t rfc)
 {
     struct file_id id;
-    return lib->is_guarded && beneath_stat(lib->dir_fd, name, &id) == DI_OK &&
+    return lib->guard == GUARD_ALL && beneath_stat(lib->dir_fd, name, &id) == DI_OK &&
            foreign_check_text(lib->dir_fd, name, rfc, file_id_stamp(&id)) == DI_MISMATCH;
 }
 
@@ -123,8 +123,7 @@ static bool has_unlisted_text(struct library *lib, uint32_t rfc, uint64_t *size_
         return false;
     name_format_plain(rfc, LIBRARY_TXT, name);
     const enum di_err err = hash_file(lib->dir_fd, name, false, LIBRARY_TXT, ARRIVED_COMPLETE, &h);
-    if ((err != DI_OK && err != DI_IN_USE) || h.id.size_bytes == 0 ||
-        (err == DI_OK && is_foreign(lib, name, rfc)))
+    if ((err != DI_OK && err != DI_IN_USE) || h.id.size_bytes == 0)
         return false;
     *size_bytes = h.id.size_bytes;
     return true;

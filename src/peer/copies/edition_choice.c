@@ -84,7 +84,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
                                 const struct copies_deps *parts, uint32_t rfc,
                                 struct rot_check *rot)
 {
-    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    const struct library_doc *doc = library_get_for_owner(env->library, rfc, LIBRARY_TXT);
     struct holding *offers = NULL;
     struct bit_rot damage = {0};
     size_t count = 0;
@@ -94,6 +94,7 @@ enum di_err edition_choice_init(struct edition_choice *t, struct peer_env *env,
         return DI_OK;
     t->candidates[t->candidate_count++] =
         (struct edition_candidate){.size_bytes = doc->size_bytes, .sha256 = doc->sha256};
+    t->is_withheld = doc->is_withheld;
     const bool has_rotted = rot != NULL && bit_rot_check_doc(rot, doc, &damage);
     library_doc_unref(doc);
     enum di_err err = select_offers(

@@ -10,6 +10,7 @@ struct edition_choice {
     struct edition_candidate candidates[VERDICT_CANDIDATES_MAX];
     size_t candidate_count;
     size_t original_index; /* the edition that our copy was before it rotted, or 0 */
+    bool is_withheld;      /* our copy may be the user's own work, so it has no flaws, and stays */
     /* Set by edition_choice_run: */
     struct fetched_text texts[VERDICT_CANDIDATES_MAX];
     size_t winner_index;

@@ -15,7 +15,7 @@
 enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, const struct edition_candidate *c,
                            struct buf *out)
 {
-    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    const struct library_doc *doc = library_get_for_owner(env->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;
     const void *text = NULL;
     void *owned = NULL;
@@ -38,7 +38,7 @@ enum di_err texts_read_own(struct peer_env *env, uint32_t rfc, const struct edit
 
 bool copies_seems_intact(struct peer_env *env, uint32_t rfc)
 {
-    const struct library_doc *doc = library_get(env->library, rfc, LIBRARY_TXT);
+    const struct library_doc *doc = library_get_for_owner(env->library, rfc, LIBRARY_TXT);
     struct library_file *file = NULL;
     char end[2] = "";
 

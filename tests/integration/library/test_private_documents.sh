@@ -104,11 +104,13 @@ rfc13.txt|\xff\xfeA\0c\0m\0e\0\n\0
 rfc13.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 RFC-0013.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 rfc13.txt|%5000s$proposal
+rfc8602.txt|<!-- a draft -->\n$proposal
+rfc8602.txt|<div align="center">Acme</div>\n$proposal
 rfc8602.txt|{"proposal": "close an office"}\n
 END
 
 # Another format stops only `sign`, and the diagnoses name it.
-for file in accepted/rfc3.html RFC2024.pdf rfc8602.xml; do
+for file in accepted/rfc3.html RFC2024.pdf rfc8601.xml; do
     new_project "$file" "$proposal"
     document project/rfcs 8601
     is_refused "$file" sign --with "$work/librarian" --yes
@@ -119,6 +121,18 @@ done
 echo '%PDF-1.4' >project/rfcs/rfc13.pdf
 in_project 0 doctor --rs "$rs"
 has run.log 'does not offer rfc13.pdf'
+P2PDI_REMEMBERED=yes is_refused rfc13.pdf sign --with "$work/librarian" --yes
+
+# Such a file in the remembered library does not turn the hint towards the private directory.
+mv project/rfcs "$HOME/library"
+expect 0 run "${update[@]}" --share "$HOME/library"
+mkdir project/rfcs
+echo 'A proposal' >project/rfcs/rfc0014.txt
+is_refused rfc0014.txt "${update[@]}"
+has run.err "P2PDI_REMEMBERED=yes, to use $HOME/library"
+is_refused rfc0014.txt open --json
+has run.err "p2pdi open --share"
+has_not run.err 'open --share ./rfcs'
 
 # Files that are never offered stop nothing, and a failed copy is repaired.
 while IFS='|' read -r file format; do
@@ -135,6 +149,7 @@ rfc8602.txt|
 rfc8602.txt| \n\n
 rfc8602.txt|\0\0\0\0\0\0\0\0
 rfc8602.txt|<html><body>Please log in</body></html>\n
+rfc8602.txt|<!-- saved -->\n<html><body>Please log in</body></html>\n
 rfc8602.txt|404: Not Found\n
 END
 
@@ -166,9 +181,9 @@ in_project 0 "${update[@]}"
 
 # A mirror of the RFC Editor's site is a library, although it has placeholders. In a checkout, its size proves nothing.
 new_project rfc14.txt 'Never issued.\n'
-for n in {5001..6000}; do printf 'A Working Group\nRequest for Comments: %d\n\nText.\n' "$n" >"project/rfcs/rfc$n.txt"; done
+memos project/rfcs 5001 6000
 in_project 0 get 8601 "${network[@]}"
-for marker in project/.git project/rfcs/.hg .svn; do
+for marker in project/.git project/rfcs/.hg .svn .jj .sl .bzr .fslckout _FOSSIL_; do
     touch "$marker"
     HOME=$PWD.home XDG_STATE_HOME=$work/state in_project 2 get 8601 "${network[@]}"
     has run.err 'rfc14.txt is not recognised'

@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 export HOME=$work/home
 unset XDG_STATE_HOME XDG_CONFIG_HOME
 mkdir "$HOME"
-offering holder 8603 8604
+offering holder 13 21 8603 8604
 
 # proposal FILE NUMBER: a private text that takes the place of FILE at once.
 proposal() {
@@ -30,6 +30,66 @@ tells_nothing() {
         ! tells "$path" || fail "/$path tells; see page.log"
     done
 }
+# ask LINE [FIELDS]: sends a framed request, or an HTTP request if LINE is a path. The response is in page.log.
+ask() {
+    local link request="GET $1 P2P-DI/1.0"
+    [[ $1 != /* ]] || request="GET $1 HTTP/1.1\r\nHost: $at"
+    exec {link}<>"/dev/tcp/${at/://}"
+    printf '%b\r\n' "$request" ${2:+"$2"} 'Connection: close' '' >&"$link"
+    timeout "$patience" cat <&"$link" >page.log
+    exec {link}<&-
+    [[ $(head -n 1 page.log) == *' '@(2??|304|404)' '* ]]
+}
+# reveals PATTERN LINE [FIELDS]
+reveals() { eventually ask "${@:2}" && grep -qaiE "$1" page.log; }
+conceals() { ! reveals "$@" || fail "$2 ${3-} reveals a private file; see page.log"; }
+# each_way_out COMMAND...: puts private files into the running peer's directory, and runs COMMAND PATTERN LINE FIELDS
+# for each request that could reveal one.
+each_way_out() {
+    local all own hash pattern request fields
+    eventually ask RFC-Index
+    all=$(sed -n 's/^Index-Version: \(.*\)\r/\1/p' page.log)
+    eventually ask RFC-Index 'Scope: own'
+    own=$(sed -n 's/^Index-Version: \(.*\)\r/\1/p' page.log)
+    proposal rfcs/rfc0014.txt 14
+    hash=$(sha256sum <rfcs/rfc0014.txt | cut -c -64)
+    document rfcs 8607
+    eventually is_served rfc8607.txt
+    "$@" '^14$' RFC-Index "Scope: own\r\nSince: $own\r\nDelta: numbers" # only texts have such a delta
+    echo '%PDF-1.4 Acme' | tee rfcs/rfc{13,15,8601}.pdf >rfcs/rfc16.xml
+    document rfcs 8608 # the peer reads new files in order
+    eventually is_served rfc8608.txt
+    owner_finds
+    indexed "$at"
+    while IFS='|' read -r pattern request fields; do
+        "$@" "$pattern" "$request" "$fields"
+    done <<END
+^14\s|RFC-Index
+^14\s|RFC-Index|Since: $all
+^14\s|RFC-Index|Scope: own
+^15\s|RFC-Index|Scope: own
+^14\s|RFC-Index|Scope: own\r\nSince: $own
+^15\s|RFC-Index|Scope: own\r\nSince: $own
+zeppelins|RFC 14
+zeppelins|RFC 14|If-Match: "$hash"
+^P2P-DI/1.0 304|RFC 14|If-None-Match: "$hash"
+^Acme|RFC 14|Range: bytes=0-3
+^Acme|/rfc/rfc14.txt|Range: bytes=0-3
+^HTTP/1.1 304|/rfc/rfc14.txt|If-None-Match: "$hash"
+%PDF|/rfc/rfc13.pdf
+%PDF|/rfc/rfc15.pdf
+%PDF|/rfc/rfc8601.pdf
+%PDF|/rfc/rfc16.xml
+%PDF|/rfc/rfc13.pdf|Range: bytes=0-3
+rfc13.pdf|/rfc/
+rfc15.pdf|/rfc/
+15.pdf|/list
+13.pdf|/read/13
+"rfcs":"13-14|/holdings.json
+[[,:]14[],}]|/info/8601.json
+^p2pdi_documents_held.* [5-9]|/metrics
+END
+}
 owner_finds() {
     expect 0 owner search --rs 127.0.0.1:1 zeppelins
     has owner.log zeppelins
@@ -41,38 +101,31 @@ start_unchosen() {
     offer a 1
 }
 
-echo 'from RFC 1000 on, a recognised text vouches for its other formats, at the start and later'
+echo 'a chosen directory offers everything'
+expect 0 update update --search=no --share rfcs --from holder.rfcs 13
 document rfcs 8601
-echo '%PDF-1.4' | tee rfcs/rfc8601.pdf >rfcs/rfc8602.pdf
-start_unchosen
-is_served rfc8601.pdf
-is_not_served rfc8602.pdf
-echo '<rfc/>' | tee rfcs/rfc8605.xml >rfcs/rfc8601.xml
-has a.err 'not sharing rfc8602.pdf' 'not sharing rfc8605.xml'
-eventually is_served rfc8601.xml
-is_not_served rfc8605.xml
-for path in rfc/ index.json list; do
-    page "$path"
-    has_not page.log 8602 8605
-done
-document rfcs 8602
-eventually is_served rfc8602.pdf
-rm rfcs/rfc8602.txt
-eventually is_not_served rfc8602.pdf
+start_unchosen --share rfcs
+eventually is_served rfc13.txt
+eventually is_served rfc8601.txt
+each_way_out eventually reveals
+for path in "${paths[@]/N/14}"; do eventually tells "$path"; done
+ended a 0
+rm rfcs/rfc{0014.txt,*.pdf,16.xml,8607.txt,8608.txt}
 
-echo 'a text that arrives later is withheld, even after its owner has indexed it'
-proposal rfcs/rfc0014.txt 14
-has a.err 'not sharing rfc0014.txt' --share
-owner_finds
-indexed "$at"
+echo 'any other offers only recognised texts, even after its owner has indexed the rest'
+start_unchosen
+eventually is_served rfc13.txt
+eventually is_served rfc8601.txt
+each_way_out conceals
 tells_nothing 14
-shows holdings.json '"8601"'
-page info/8601.json
-! grep -E '[[,:]14[],}]' page.log || fail "the card of RFC 8601 names the proposal"
+has a.err 'not sharing rfc0014.txt' 'not sharing rfc13.pdf' --share
 expect 4 taken get 14 --from "$at" --share taken
 owner_finds
+say a 'ls 14'
+event a entry
+[[ $line == *'Closing the Acme Office'* ]] || fail "the owner's list lacks the title: $line"
 
-echo 'so is a text that replaces an RFC, until that is repaired'
+echo 'a text that replaces an RFC is withheld, until that is repaired'
 document rfcs 8602
 eventually shows 'search.json?q=document' '"rfc":8602'
 proposal rfcs/rfc8602.txt none
@@ -88,15 +141,21 @@ touch -d '1 year ago' rfcs/rfc8601.txt
 eventually is_served rfc8601.txt
 eventually shows 'search.json?q=document' '"rfc":8601'
 
-echo 'a download replaces a withheld text only by number'
-proposal rfcs/rfc8603.txt none
-has a.err 'not sharing rfc8603.txt'
-say a '-get all'
-event a complete
-has rfcs/rfc8603.txt zeppelins
+echo 'a withheld text counts as held, and no download hides or replaces it, even if it is cut off'
+proposal rfcs/rfc08603.txt none
+head -c 3000 holder.rfcs/rfc21.txt >excerpt
+cp excerpt rfcs/rfc21.txt
+has a.err 'not sharing rfc08603.txt' 'not sharing rfc21.txt'
+for request in all '21 8603'; do
+    say a "get $request"
+    event a complete
+done
+[[ ! -e rfcs/rfc8603.txt ]] || fail 'a download hides the proposal'
+cmp excerpt rfcs/rfc21.txt
 cmp {holder.,}rfcs/rfc8604.txt
-say a 'get 8603'
-event a complete
+expect 0 update update --search=no --share rfcs --from holder.rfcs 21 8603
+eventually is_served rfc8603.txt
+rm -f rfcs/rfc08603.txt
 cmp {holder.,}rfcs/rfc8603.txt
 owner_finds
 kill -KILL "${pid[a]}"
@@ -104,7 +163,7 @@ ended a 137
 (($(grep -c 'not sharing rfc0014.txt' a.err) == 1)) || fail "a.err does not have exactly one warning"
 
 echo 'the index keeps quiet about a text that was removed while no peer ran'
-mv rfcs/rfc0014.txt .
+rm rfcs/rfc0014.txt
 start_unchosen --search=no
 tells_nothing 14
 ended a 0
@@ -116,11 +175,8 @@ shows info/8601.json 'Document Number 8601'
 ended a 0
 
 echo 'the same holds for a large library in a checkout'
-mkdir -p large/{.git,rfcs}
-awk 'BEGIN { for (n = 5001; n <= 6100; n++) {
-    file = "large/rfcs/rfc" n ".txt"
-    printf "Network Working Group\nRequest for Comments: %d\n\n\n          Memo %d\n\n1.  Birds\n\n   Doves.\n", n, n >file
-    close(file) } }'
+mkdir -p large/.git
+memos large/rfcs 5001 6100
 cd large
 expect 0 listed info 5001 --rs 127.0.0.1:1 --search=no
 touch -d '2 years ago' rfcs rfcs/*
@@ -129,15 +185,8 @@ shows info/5001.json 'Memo 5001'
 ended a 0
 cd ..
 
-echo 'a chosen directory offers everything'
-mv rfc0014.txt rfcs
-start_unchosen --share rfcs
-eventually is_served rfc8605.xml
-for path in "${paths[@]/N/14}"; do eventually tells "$path"; done
-ended a 0
-
 echo 'the second library is guarded too'
-rm rfcs/rfc0014.txt
+rm "$HOME"/.local/state/p2pdi/home* # forgets that library
 expect 0 update update --share "$HOME/remembered" --from holder.rfcs
 document "$HOME/remembered" 8606
 start viewer open --json --rs 127.0.0.1:1

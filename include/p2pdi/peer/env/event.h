@@ -19,7 +19,10 @@
 enum peer_event_kind {
     /* The peer listens at `addr`. */
     PEER_EV_LISTENING,
-    /* The library in directory `what` has `documents` offered RFCs and `files` other files. */
+    /*
+     * The library has `documents` offered RFCs and `files` other files. `what` is its directory, or
+     * "" if the user has not named it.
+     */
     PEER_EV_LIBRARY,
     /* The peer has registered with a server. Sets peer_id, ttl_s, reachable and uses_tunnel. */
     PEER_EV_REGISTERED,

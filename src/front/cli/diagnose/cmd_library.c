@@ -81,7 +81,7 @@ enum cli_exit cmd_library(struct cmd_context *w, struct events *e)
                                      add_excluded_file, &l, &offer);
     l.reviewed_count = l.count;
     if (err == DI_OK && !user_library_is_chosen(w, w->library))
-        (void)foreign_walk(w->library, add_foreign_file, &l);
+        (void)foreign_walk(w->library, user_library_is_exempt(w, w->library), add_foreign_file, &l);
     offer.document_count -= DI_MIN(l.count - l.reviewed_count, offer.document_count);
     if (l.count > 0)
         qsort(l.files, l.count, sizeof(l.files[0]), compare_by_name);
