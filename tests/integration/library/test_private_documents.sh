@@ -121,6 +121,11 @@ done
 echo '%PDF-1.4' >project/rfcs/rfc13.pdf
 in_project 0 doctor --rs "$rs"
 has run.log 'does not offer rfc13.pdf'
+cd project
+start skipping peer --batch --search=no "${network[@]}"
+has skipping.err "files skipped; for details, run \`p2pdi library\`" # with --share, it would not list them
+ended skipping 0
+cd ..
 P2PDI_REMEMBERED=yes is_refused rfc13.pdf sign --with "$work/librarian" --yes
 
 # Such a file in the remembered library does not turn the hint towards the private directory.

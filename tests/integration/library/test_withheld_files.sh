@@ -203,9 +203,9 @@ kill "${pid[viewer]}"
 rm "$HOME/remembered/rfc15.txt"
 
 echo "\`open\` guards the library of a running peer only if that peer does"
-# view NAME: `open` starts its own server, since there is a second library.
+# view NAME [OPTION...]: `open` starts its own server. Without options, that is because there is a second library.
 view() {
-    start "$1" open --json --rs 127.0.0.1:1
+    start "$1" open --json --rs 127.0.0.1:1 "${@:2}"
     event "$1" page
     at=$(field url | cut -d / -f 3)
     has "$1.err" 'to this machine only'
@@ -215,6 +215,8 @@ proposal rfcs/rfc0014.txt 14
 view guarded_viewer
 is_served rfc8601.txt
 tells_nothing 14
+view naming_viewer --share rfcs # the peer's pages would lack the proposal
+eventually tells read/14
 ended a 0
 start_unchosen --share rfcs
 view chosen_viewer
