@@ -3,10 +3,10 @@
 
 #include "git_files.h"
 #include "p2pdi/front/console/signals.h"
+#include "p2pdi/front/setup/user_library.h"
 #include "source_text.h"
 
 #include "p2pdi/common/system/system.h"
-#include "p2pdi/library/store/foreign.h"
 #include "p2pdi/library/store/library.h"
 
 #include <dirent.h>
@@ -23,10 +23,6 @@
 /* How much is read from a file over TEXT_MAX, to see whether it is binary. */
 #define PROBE_BYTES ((size_t)4 << 20)
 #define READ_CHUNK_BYTES ((size_t)64 << 10)
-/* A directory of the library with this many entries holds the RFC Editor's files, not proposals. */
-#define BULK_ENTRIES 1000
-
-static const char copy_reason[] = "it is a published RFC, or belongs to the library";
 
 struct tree_walk {
     struct events *events;
@@ -34,9 +30,9 @@ struct tree_walk {
     void *arg;
     struct slice exclude_patterns; /* comma-separated patterns of --exclude; p is NULL if unset */
     bool should_query_git;
-    struct stat library_stats[2];
-    bool is_in_library;    /* the walk has entered a library, and has not left it */
-    bool is_library_named; /* the top directory is a library */
+    const struct cmd_context *context;
+    enum library_place place; /* of the directory being read */
+    bool is_library_named;    /* the top directory is a library, so its drafts are checked */
     size_t root_len; /* length of the top directory's prefix in each path, including the slash */
     struct buf raw_bytes, decoded_text;
     struct source_file_counts counts;
@@ -202,13 +198,6 @@ static bool is_skipped_as_hidden(const struct git_checkout *git, const char *nam
     return name[0] == '.' && !git_tracks_below(&git->files, relative);
 }
 
-/* Do a library's rules apply to this file? A user who names the library wants its drafts checked. */
-static bool has_library_rules(const struct tree_walk *w, const char *name)
-{
-    return w->is_in_library &&
-           !(w->is_library_named && slice_starts_with(slice_of(name), SLICE("draft-")));
-}
-
 /* Returns why a directory entry is skipped, or NULL if it should be read. */
 static const char *skip_reason(const struct tree_walk *w, const struct git_checkout *git,
                                const char *path, const struct stat *st)
@@ -223,23 +212,19 @@ static const char *skip_reason(const struct tree_walk *w, const struct git_check
             return "it matches --exclude";
     if (git_ignores(&git->files, relative))
         return "it is ignored by git";
+    if (S_ISREG(st->st_mode) && w->is_library_named && strncmp(name, "draft-", 6) == 0)
+        return NULL;
     if (S_ISREG(st->st_mode))
-        return library_is_copy(path, has_library_rules(w, name)) ? copy_reason : NULL;
+        return library_is_copy(path, w->place) ? "it is a copy of a published file" : NULL;
     if (!S_ISDIR(st->st_mode))
         return S_ISLNK(st->st_mode) ? "it is a symbolic link" : "it is not a regular file";
     return is_skipped_as_hidden(git, name, relative) ? "it is hidden" : NULL;
 }
 
-static bool is_library(const struct tree_walk *w, const char *dir)
+static bool is_library(const struct cmd_context *c, const char *dir)
 {
-    struct stat st;
-
-    if (stat(dir, &st) != 0)
-        return false;
-    for (size_t i = 0; i < 2; i++)
-        if (st.st_dev == w->library_stats[i].st_dev && st.st_ino == w->library_stats[i].st_ino)
-            return true;
-    return false;
+    return user_library_is_same(dir, c->library) ||
+           (c->second_library != NULL && user_library_is_same(dir, c->second_library));
 }
 
 static void query_git(struct tree_walk *w, const char *dir, struct git_checkout *out)
@@ -258,42 +243,6 @@ static void query_git(struct tree_walk *w, const char *dir, struct git_checkout 
     events_notice(w->events, sentence);
 }
 
-static int compare_entries(const void *a, const void *b)
-{
-    return strcoll((*(struct dirent *const *)a)->d_name, (*(struct dirent *const *)b)->d_name);
-}
-
-/*
- * Lists a directory in name order, like scandir. Skips the bulk of a library by name alone, since
- * sorting and examining those files would take several times as long as the rest of a check. In a
- * checkout, the project's own proposals may be among them.
- */
-static int list_directory(struct tree_walk *w, const char *dir, const char *slash,
-                          struct dirent ***out)
-{
-    const int count = scandir(dir, out, NULL, NULL);
-    const bool is_bulk = w->is_in_library && count >= BULK_ENTRIES && !foreign_is_in_checkout(dir);
-    char path[PATH_MAX] = "";
-    int kept = 0;
-
-    for (int i = 0; i < count; i++) {
-        struct dirent *entry = (*out)[i];
-
-        if (!is_bulk || entry->d_type != DT_REG || !has_library_rules(w, entry->d_name) ||
-            !library_is_copy_name(entry->d_name)) {
-            (*out)[kept++] = entry;
-            continue;
-        }
-        if (w->events->level == EVENTS_VERBOSE)
-            snprintf(path, sizeof(path), "%s%s%s", dir, slash, entry->d_name);
-        skip_path(w, path, copy_reason);
-        free(entry);
-    }
-    if (kept > 0)
-        qsort((void *)*out, (size_t)kept, sizeof(struct dirent *), compare_entries);
-    return count < 0 ? count : kept;
-}
-
 /*
  * Reads a directory recursively; PATH_MAX limits the depth. `outer` is the git state of the parent
  * directory, or NULL if the user named this one.
@@ -306,19 +255,19 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
     struct git_checkout own = {.root_len = strlen(dir) + strlen(slash)};
     const bool is_checkout = w->should_query_git && git_is_checkout(dir, outer == NULL);
     const struct git_checkout *git = is_checkout || outer == NULL ? &own : outer;
-    const bool was_in_library = w->is_in_library;
+    const int count = scandir(dir, &names, NULL, alphasort);
+    const enum library_place outer_place = w->place;
 
-    w->is_in_library = was_in_library || is_library(w, dir);
-    if (outer == NULL)
-        w->is_library_named = w->is_in_library;
-    const int count = list_directory(w, dir, slash, &names);
-
-    if (outer == NULL)
-        w->root_len = own.root_len;
     if (count < 0)
         report_unreadable(w, dir, strerror(errno));
     else if (is_checkout)
         query_git(w, dir, &own);
+    if (w->place != LIBRARY_WITH_RFCS && is_library(w->context, dir))
+        w->place = library_place_inside(dir);
+    if (outer == NULL) {
+        w->root_len = own.root_len;
+        w->is_library_named = w->place != LIBRARY_OUTSIDE;
+    }
     for (int i = 0; i < count; free(names[i++])) {
         const char *name = names[i]->d_name, *why;
         char *path = NULL;
@@ -340,7 +289,7 @@ static void read_directory(struct tree_walk *w, const char *dir, const struct gi
             read_file(w, path, O_NOFOLLOW); /* in case it became a symlink after lstat */
         free(path);
     }
-    w->is_in_library = was_in_library;
+    w->place = outer_place;
     free((void *)names);
     git_files_fini(&own.files);
 }
@@ -352,13 +301,11 @@ enum cli_exit source_files_read(const struct cmd_context *context, struct events
     struct tree_walk w = {.events = e,
                           .visit = visit,
                           .arg = arg,
+                          .context = context,
                           .should_query_git = !options_flag(o, OPT_NO_IGNORE)};
 
     if (options_text(o, OPT_EXCLUDE) != NULL)
         w.exclude_patterns = slice_of(options_text(o, OPT_EXCLUDE));
-    (void)stat(context->library, &w.library_stats[0]);
-    if (context->second_library != NULL)
-        (void)stat(context->second_library, &w.library_stats[1]);
     buf_init(&w.raw_bytes, TEXT_MAX);
     buf_init(&w.decoded_text, TEXT_MAX);
     for (int i = 0; i < o->arg_count && signals_exit_code() == 0; i++) {
