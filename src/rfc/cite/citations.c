@@ -259,6 +259,8 @@ static bool is_part_of_identifier(const struct citation_scanner *f, const char *
 
     if (scan_word(end, ".txt|.html|-RFC") > 0)
         return false;
+    if (s - f->text >= 10 && scan_word(s - 10, "reference.RFC.") > 0) /* an include of RFCXML */
+        return false;
     if (is_joined && (s[-1] == '.' || (*s == 'r' && (s[-1] == '/' || s[-1] == '-'))))
         return true;
     if (*end == '.')
@@ -267,9 +269,11 @@ static bool is_part_of_identifier(const struct citation_scanner *f, const char *
            (*end == '-' && is_upper(end[1]) && is_upper(end[2]));
 }
 
+/* The byte 0xa0 is the no-break space of Latin-1. */
 static const char *find_ignore_mark(const char *s)
 {
-    while ((s = strstr(s, "p2pdi:")) != NULL && scan_word(s + 6, " ignore|ignore") == 0)
+    while ((s = strstr(s, "p2pdi:")) != NULL &&
+           scan_word(s + 6 + scan_space(s + 6), "ignore|\xa0ignore") == 0)
         s++;
     return s;
 }
@@ -383,29 +387,40 @@ static bool parse_titled_role(struct citation_scanner *f, const char *s)
     return true;
 }
 
-/* Parses the <xref target="RFC7231" section="6.5"/> of RFCXML. `s` points to its "RFC". */
-static bool parse_xref(struct citation_scanner *f, const char *s)
+/* Returns where the value of an XML attribute begins, or "". `name` includes the "=". */
+static const char *find_attribute(const char *tag, const char *end, const char *name)
+{
+    const char *at = memmem(tag, (size_t)(end - tag), name, strlen(name));
+
+    return at != NULL ? at + strlen(name) + 1 : "";
+}
+
+/*
+ * Parses the <xref target="RFC7231" section="6.5"/> or <seriesInfo name="RFC" value="7231"/> of
+ * RFCXML. `s` points to its "RFC".
+ */
+static bool parse_xml_tag(struct citation_scanner *f, const char *s)
 {
     const size_t before = DI_MIN((size_t)(s - f->last_citation_end), (size_t)CONTEXT_BYTES);
-    const size_t attribute = strlen("target='");
+    const char *tag = text_find_last(s - before, '<', before);
+    const char *close = memchr(s, '>', strnlen(s, CONTEXT_BYTES));
     struct cited_sections found = {0};
     uint32_t rfc;
-    const size_t digits = scan_rfc_number(s + 3, &rfc);
 
-    if (digits == 0 || before < attribute || scan_word(s - attribute, "target=\"|target='") == 0 ||
-        s[3 + digits] != s[-1])
+    if (tag == NULL || close == NULL || scan_word(tag, "<xref|<relref|<seriesInfo") == 0)
         return false;
 
-    const char *tag = text_find_last(s - before, '<', before);
-    const char *end = memchr(s, '>', strnlen(s, CONTEXT_BYTES));
+    const bool is_name = s == find_attribute(tag, close, "name=") && s[3] == s[-1];
+    const char *number = is_name ? find_attribute(tag, close, "value=") : s + 3;
+    const size_t digits = scan_rfc_number(number, &rfc);
 
-    if (tag == NULL || end == NULL || scan_word(tag, "<xref|<relref") == 0)
+    if (digits == 0 ||
+        (!is_name && (s != find_attribute(tag, close, "target=") || number[digits] != s[-1])))
         return false;
 
-    const char *begin = find_sections_before(f, tag + 1, &found);
-    const char *section = memmem(tag, (size_t)(++end - tag), "section=", strlen("section="));
+    const char *begin = find_sections_before(f, tag + 1, &found), *end = close + 1;
 
-    if (section != NULL && scan_section(section + strlen("section='"), found.numbers[0]) > 0) {
+    if (scan_section(find_attribute(tag, close, "section="), found.numbers[0]) > 0) {
         found.count = 1;
         found.is_certain = true;
     }
@@ -482,7 +497,7 @@ void rfc_citations_find(const char *text, rfc_citation_fn *each, void *arg)
 
     next_ignore_mark(&f, text);
     for (const char *s = text; (s = strcasestr(s, "rfc")) != NULL;) {
-        if (begins_word(text, s) && !parse_titled_role(&f, s) && !parse_xref(&f, s))
+        if (begins_word(text, s) && !parse_titled_role(&f, s) && !parse_xml_tag(&f, s))
             parse_citation(&f, s);
         s = s < f.last_citation_end ? f.last_citation_end : s + 3;
     }

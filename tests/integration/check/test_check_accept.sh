@@ -13,6 +13,12 @@ printf '%s\n' '// p2pdi: ignore' '// RFC 10 and RFC 99' >src/marked
 expect 0 marked check src "${own[@]}"
 has marked.err 'citations: 2,' 'accepted: 2, findings: 0'
 
+printf '%s\r' 'RFC 10 p2pdi: ignore' '' 'RFC 10' >classic
+printf '%s\r\r\n' '// p2pdi: ignore' 'RFC 10' 'RFC 10' >doubled
+expect 7 ends check classic doubled "${own[@]}"
+[[ $(cut -d: -f1,2 ends.log | xargs) == 'classic:3 doubled:3' ]] || fail 'a CR changes what a mark accepts'
+rm classic doubled
+
 odd=$'src/RFC 10 %#"\e\xff\n:.c'
 echo 'RFC 10' >"$odd"
 printf '%s\n' 'first RFC 10 section 2' 'second RFC 10 section 2' 'RFC 20 section 3, RFC 20 section 9' 'RFC 99' >src/a
@@ -72,5 +78,8 @@ assert len(found) == 8 and ("src/a", 6) in found
 assert ("src/RFC%2010%20%25%23%22%1B%FF%0A%3A.c", 1) in found and ("src/a", 5) in found, found
 assert any("section 9 does not exist" in r["message"]["text"] for r in run["results"])
 END
+python3 -m json.tool sarif.log >indented
+expect 0 saved check sarif.log indented "${own[@]}"
+has saved.err 'citations: 0,'
 expect 7 events check src/copy --format json "${own[@]}"
 has events.log '"event":"finding"'

@@ -20,6 +20,7 @@
 #include <string.h>
 
 #define BASELINE_MAX ((size_t)64 << 20)
+#define SARIF_HEAD_BYTES 400 /* a log names its tool within this many bytes */
 /* The parts of an RFC that are needed to check a citation of a section. */
 #define SECTION_PARTS (LOOKUP_TEXT | LOOKUP_PLACES | LOOKUP_SUCCESSORS)
 
@@ -125,13 +126,23 @@ static void add_citation(void *arg, const struct rfc_citation *citation)
     }
 }
 
+/* Is the text a SARIF log of ours? Another tool may have indented it. */
+static bool is_own_sarif(const char *text)
+{
+    const size_t n = strnlen(text, SARIF_HEAD_BYTES);
+
+    return text[0] == '{' && memmem(text, n, "\"driver\"", 8) != NULL &&
+           memmem(text, n, "\"p2pdi\"", 7) != NULL;
+}
+
 static void add_file(void *arg, const char *path, const char *text)
 {
     struct check_state *c = arg;
 
     c->current_path = path;
     c->current_text = text;
-    if (!baseline_has_header(text)) /* skip baselines: their paths may look like citations */
+    /* Skip our own output: SARIF repeats citations, and a baseline's paths may resemble them. */
+    if (!baseline_has_header(text) && !is_own_sarif(text))
         rfc_citations_find(text, add_citation, c);
 }
 

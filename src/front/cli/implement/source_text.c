@@ -59,6 +59,16 @@ static void append_without_nuls(struct slice s, struct buf *out)
     }
 }
 
+/* A CR that no LF follows ends a line, as it does for a compiler. */
+static void convert_lone_crs(char *s)
+{
+    for (size_t n; (s = strchr(s, '\r')) != NULL; s += n) {
+        n = strspn(s, "\r");
+        if (s[n] != '\n')
+            memset(s, '\n', n);
+    }
+}
+
 const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
 {
     struct buf *text = bytes;
@@ -69,5 +79,7 @@ const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
         append_without_nuls(buf_slice(bytes), text);
     }
     buf_append_char(text, '\0');
+    if (buf_status(text) == DI_OK)
+        convert_lone_crs(text->data + text->start);
     return text;
 }
