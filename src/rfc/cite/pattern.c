@@ -1,6 +1,7 @@
 /* Matches the patterns of commands and filters against RFC numbers, titles and authors. Pure. */
 #include "p2pdi/rfc/cite/pattern.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/user_text.h"
 
 #include <stdio.h>
@@ -160,22 +161,44 @@ static struct slice next_letters(struct slice *rest)
     return word;
 }
 
+/* Is it a necessary part of a surname, unlike an initial or the "van" that people may omit? */
+static bool is_capitalised_word(struct slice word)
+{
+    return word.n > 1 && text_lower(*word.p) != *word.p;
+}
+
+static size_t count_capitalised_words(struct slice name)
+{
+    size_t count = 0;
+
+    for (struct slice word = next_letters(&name); word.n > 0; word = next_letters(&name))
+        if (is_capitalised_word(word))
+            count++;
+    return count;
+}
+
 /*
  * Does each typed word match a word or an initial of the author's name? One must match a whole
- * word.
+ * word. A given name may follow only the whole surname: "De Schepper" is not S. De Cnodder.
  */
 static bool matches_author_name(struct slice typed, struct slice author)
 {
+    size_t capitalised_count = 0;
     bool has_surname = false;
 
     for (struct slice word = next_letters(&typed); word.n > 0; word = next_letters(&typed)) {
+        const bool may_be_given =
+            !has_surname || word.n == 1 || capitalised_count >= count_capitalised_words(author);
         struct slice rest = author;
         bool is_found = false;
 
         for (struct slice part = next_letters(&rest); part.n > 0; part = next_letters(&rest)) {
-            const bool fits =
-                slice_equal_nocase(part, (struct slice){word.p, part.n == 1 ? 1 : word.n});
+            const size_t length = part.n == 1 && may_be_given ? 1 : word.n;
+            const bool fits = slice_equal_nocase(part, (struct slice){word.p, length});
+
             has_surname |= fits && part.n > 1;
+            if (fits && is_capitalised_word(part))
+                capitalised_count++;
             is_found |= fits;
         }
         if (!is_found)
@@ -184,12 +207,12 @@ static bool matches_author_name(struct slice typed, struct slice author)
     return has_surname;
 }
 
-bool pattern_matches_author(struct slice name, const char *authors)
+static bool is_among_authors(struct slice name, struct slice authors)
 {
     char plain_name[USER_TEXT_PLAIN_SIZE], plain_author[USER_TEXT_PLAIN_SIZE];
 
     name = user_text_unaccent(name, plain_name);
-    for (struct slice rest = slice_of(authors); rest.p != NULL;) {
+    for (struct slice rest = authors; rest.p != NULL;) {
         const struct slice author =
             user_text_unaccent(slice_trim(slice_split(rest, ',', &rest)), plain_author);
 
@@ -197,6 +220,35 @@ bool pattern_matches_author(struct slice name, const char *authors)
             return true;
     }
     return false;
+}
+
+/* Writes each umlaut as two letters, since the index spells some names in both ways. */
+static struct slice spell_out_umlauts(struct slice text, char out[USER_TEXT_PLAIN_SIZE])
+{
+    /* Each takes two bytes in UTF-8. The last is a combining diaeresis. */
+    static const char *const pairs[][2] = {{"ä", "ae"}, {"ö", "oe"}, {"ø", "oe"},
+                                           {"ü", "ue"}, {"Ä", "Ae"}, {"Ö", "Oe"},
+                                           {"Ø", "Oe"}, {"Ü", "Ue"}, {"\u0308", "e"}};
+
+    (void)text_sanitise(out, USER_TEXT_PLAIN_SIZE, text);
+    for (size_t i = 0; i < ARRAY_COUNT(pairs); i++) {
+        const size_t n = strlen(pairs[i][1]);
+
+        for (char *at = out; (at = strstr(at, pairs[i][0])) != NULL;) {
+            memmove(at + n, at + 2, strlen(at + 2) + 1);
+            memcpy(at, pairs[i][1], n);
+        }
+    }
+    return slice_of(out);
+}
+
+bool pattern_matches_author(struct slice name, const char *authors)
+{
+    char long_name[USER_TEXT_PLAIN_SIZE], long_authors[USER_TEXT_PLAIN_SIZE];
+
+    return is_among_authors(name, slice_of(authors)) ||
+           is_among_authors(spell_out_umlauts(name, long_name),
+                            spell_out_umlauts(slice_of(authors), long_authors));
 }
 
 struct slice pattern_from_argument(struct slice typed)

@@ -106,6 +106,25 @@ TEST(an_author_is_known_by_surname_and_initial)
         assert_false(pattern_matches_author(slice_of(others[i]), authors));
 }
 
+TEST(an_initial_does_not_stand_for_a_part_of_the_surname)
+{
+    assert_false(pattern_matches_author(SLICE("De Swallow"), "S. De Crow"));
+    assert_false(pattern_matches_author(SLICE("van Dove"), "D. van Rook"));
+    assert_true(pattern_matches_author(SLICE("De Crow Sam"), "S. De Crow"));
+    assert_true(pattern_matches_author(SLICE("Rook Dora"), "D. van Rook"));
+}
+
+TEST(an_umlaut_may_be_written_as_two_letters)
+{
+    static const char *const names[] = {"M\u00f6we", "M\u00d6WE", "Mo\u0308we", "Moewe"};
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        assert_true(pattern_matches_author(slice_of(names[i]), "A. Bird, B. Moewe"));
+        assert_true(pattern_matches_author(slice_of(names[i]), "A. Bird, B. M\u00f6we"));
+    }
+    assert_false(pattern_matches_author(SLICE("Mowe"), "B. Moewe"));
+}
+
 TEST(accents_do_not_matter)
 {
     static const char *const spellings[][2] = {
