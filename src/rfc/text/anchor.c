@@ -132,17 +132,22 @@ static const struct rfc_section *find_by_title(const struct rfc_text *t, const c
 bool rfc_anchor_find_lines_cached(const struct rfc_text *t, const char *anchor,
                                   struct rfc_anchors *all, struct rfc_section *out)
 {
-    char number[RFC_SECTION_SIZE];
+    char number[RFC_SECTION_SIZE], appendix[RFC_ID_SIZE];
     const struct rfc_anchor *listed;
-    const struct rfc_section *s =
-        rfc_anchor_parse_number(anchor, number) ? find_by_number(t, number) : NULL;
+    const bool has_number = rfc_anchor_parse_number(anchor, number);
+    const struct rfc_section *s = has_number ? find_by_number(t, number) : NULL;
 
     /*
      * For a bare word, try section titles before reference labels. For "name-...", try exact ids
      * first.
      */
-    if (s == NULL && scan_word(anchor, "name-") == 0 && !rfc_anchor_parse_number(anchor, number))
+    if (s == NULL && scan_word(anchor, "name-") == 0 && !has_number)
         s = find_by_title(t, anchor);
+    /* "A" may name the section "6. Appendix A", but "X.509" may be a reference's label. */
+    if (s == NULL && has_number && is_upper(number[0]) && find_by_id(t, anchor, all) == NULL) {
+        snprintf(appendix, sizeof(appendix), "appendix-%s", number);
+        anchor = appendix;
+    }
     if (s == NULL && anchor[0] != '\0' && (listed = find_by_id(t, anchor, all)) != NULL) {
         s = rfc_text_section_at(t, listed->line);
         *out = s != NULL ? *s : (struct rfc_section){0};

@@ -160,16 +160,25 @@ static void add_section_anchors(struct anchor_builder *l, const struct rfc_secti
                                            {"Table of Contents", "toc"},
                                            {"Author's Address|Authors' Addr", "authors-addresses"}};
     const size_t short_len = rfc_section_number_length(s->number);
+    const size_t word = scan_word(s->title, "Appendix |Annex ");
+    const char *heading = l->text->lines[s->line].text;
+    char letter[RFC_SECTION_SIZE];
 
     if (s->number[0] != '\0')
         add_anchor(l, s->line, s->end, "%s-%s", anchor_prefix(s), s->number);
     add_name_anchor(l, s->line, s->end, s->title);
+    if (is_upper(s->number[0]) && heading[0] == s->number[0] && heading[1] == ' ')
+        add_name_anchor(l, s->line, s->end, heading); /* "A Grammar" may also be a whole title */
     if (s->number[short_len] != '\0')
         add_anchor(l, s->line, s->end, "%s-%.*s", anchor_prefix(s), (int)short_len, s->number);
     /* The public sites have used both "section-A" and "appendix-A", so an appendix gets both. */
     if (s->number[0] != '\0' && (s->is_appendix || !text_is_digit(s->number[0])))
         add_anchor(l, s->line, s->end, "%s-%s",
                    text_is_digit(s->number[0]) ? "appendix" : "section", s->number);
+    /* "6. Appendix A" is cited by its letter. */
+    if (word > 0 && scan_section(s->title + word, letter) > 0 &&
+        rfc_text_find_section(l->text, letter) == NULL)
+        add_anchor(l, s->line, s->end, "appendix-%s", letter);
     for (size_t i = 0; i < ARRAY_COUNT(fixed) && s->number[0] == '\0'; i++)
         if (scan_word(s->title, fixed[i][0]) > 0)
             add_anchor(l, s->line, s->end, "%s", fixed[i][1]);

@@ -97,22 +97,11 @@ static bool has_table_header_rule(const struct rfc_text *t, size_t line, size_t 
     return false;
 }
 
-/*
- * Is the line a message header field, such as "Subject: Hello"? A field of a form does not count;
- * it has two spaces after the colon.
- */
-static bool is_header_field(const struct rfc_line *l)
-{
-    const char *end = line_after_indent(l) + strcspn(line_after_indent(l), " ");
-
-    return end[-1] == ':' && end[0] == ' ' && end[1] != ' ';
-}
-
 /* Could the line be part of an address, a list or a form? */
 static bool looks_like_name(const struct rfc_line *l)
 {
     return is_upper(line_after_indent(l)[0]) && is_lower(line_after_indent(l)[1]) &&
-           !is_header_field(l);
+           !line_is_header_field(l);
 }
 
 /* Does the previous paragraph introduce this line, as "An example is:" does? */
@@ -126,11 +115,11 @@ static bool is_introduced_example(const struct block_scanner *f, const struct rf
     char end = before->text[before->len - 1];
 
     if (f->final_count < f->count) /* the previous block is only a label */
-        return end == ':' && is_header_field(l);
+        return end == ':' && line_is_header_field(l);
     if (end != ':' && end != ',' && !is_lower(end))
         return false;
-    return is_header_field(l) || (l->indent > before->indent && strstr(l->text, ": ") == NULL &&
-                                  l->text[l->len - 1] != ',');
+    return line_is_header_field(l) || (l->indent > before->indent &&
+                                       strstr(l->text, ": ") == NULL && l->text[l->len - 1] != ',');
 }
 
 /* Does paragraph b have columns? Long rows of a table without borders look like wrapped prose. */
@@ -218,7 +207,7 @@ static bool belongs_to_preformatted(const struct rfc_text *t, const struct rfc_b
 {
     const struct rfc_line *l = &t->lines[label->line];
 
-    return label->indent > prose_indent || line_is_caption(l) || is_header_field(l);
+    return label->indent > prose_indent || line_is_caption(l) || line_is_header_field(l);
 }
 
 /*

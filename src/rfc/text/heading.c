@@ -261,6 +261,17 @@ static bool has_columns(const struct numbered_line *k)
     return !has_run_in_text(k) && strstr(k->title, "    ") != NULL;
 }
 
+/* Does the line begin like "C Grammar", with no dot after the letter? */
+static bool begins_with_letter(const struct rfc_line *l)
+{
+    return l->len > 2 && is_upper(l->text[0]) && l->text[1] == ' ' && is_upper(l->text[2]);
+}
+
+static bool has_lone_letter(const struct numbered_line *k)
+{
+    return begins_with_letter(k->line);
+}
+
 static bool is_centred_in_capitals(const struct numbered_line *k)
 {
     return k->heading->is_centred && k->stands_alone && strpbrk(k->title, LOWER) == NULL;
@@ -299,6 +310,7 @@ static const struct {
     {is_part_of_a_sentence,    -12, -12}, /* "Appendix A has more" */
     {has_no_letter,             -6,  -6}, /* "0 1 2 3" */
     {has_columns,              -11,  -6}, /* "2    Busy     Try again" */
+    {has_lone_letter,           -6,   0}, /* "A Short Digression" */
     {is_centred_in_capitals,    +6,   0}, /* "            2. MODEL" */
     {is_indented,               -3,   0}, /* "   1. Open" */
     {is_indented_without_dot,   -1,   0}, /* "   1 Open" */
@@ -367,7 +379,10 @@ bool heading_parse_numbered(const struct rfc_text *t, size_t line, bool roman, s
                             .has_keyword = word > 0};
     memcpy(out->number, number, sizeof(number));
     s += n;
-    if (word == 0 && !can_follow_number(number, s))
+
+    const bool is_lettered = !roman && begins_with_letter(l) && line_at(t, line + 1)->len == 0;
+
+    if (word == 0 && !can_follow_number(number, s) && !is_lettered)
         return false;
     if (word > 0 && *s != '\0' && strchr(" .:-", *s) == NULL)
         return false;

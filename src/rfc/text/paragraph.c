@@ -126,6 +126,13 @@ bool line_ends_sentence(const struct rfc_line *l)
     return strchr(".:?!", *end) != NULL;
 }
 
+bool line_is_header_field(const struct rfc_line *l)
+{
+    const char *end = line_after_indent(l) + strcspn(line_after_indent(l), " ");
+
+    return end[-1] == ':' && end[0] == ' ' && end[1] != ' ';
+}
+
 bool line_is_caption(const struct rfc_line *l)
 {
     const char *s = line_after_indent(l);
@@ -182,7 +189,7 @@ static bool next_line_is_aligned(const struct rfc_block *b, const struct rfc_lin
     return abs(l[1].indent - l->indent) <= HANGING_INDENT_MAX;
 }
 
-/* Does the line after l begin a new list item or numbered row, and so end paragraph b? */
+/* Does the line after l begin a new list item, field or numbered row, and so end paragraph b? */
 static bool next_line_begins_item(const struct rfc_block *b, const struct rfc_line *first,
                                   const struct rfc_line *l)
 {
@@ -194,6 +201,9 @@ static bool next_line_begins_item(const struct rfc_block *b, const struct rfc_li
         return false;
     if (b->marker_len > 0)
         return has_marker;
+    if (line_is_header_field(first) && (line_is_header_field(l) || line_ends_sentence(l)) &&
+        line_is_header_field(l + 1) && is_upper(*line_after_indent(l + 1)))
+        return true;
     return text_is_digit(*line_after_indent(first)) && text_is_digit(*line_after_indent(l + 1));
 }
 

@@ -26,6 +26,11 @@ size_t line_marker_length(const struct rfc_line *l);
 size_t line_term_length(const struct rfc_line *l);
 bool line_ends_sentence(const struct rfc_line *l);
 bool line_is_caption(const struct rfc_line *l);
+/*
+ * Is the line a message header field, such as "Subject: Hello"? A field of a form does not count;
+ * it has two spaces after the colon.
+ */
+bool line_is_header_field(const struct rfc_line *l);
 /* Was the line wrapped? True if the first word of the next line would not fit within `width`. */
 bool line_is_wrapped(const struct rfc_line *l, size_t width);
 

@@ -176,6 +176,15 @@ TEST(section_2_0_is_also_section_2)
     check("Top\n\n1.0 One" WORDS "2.0 Two" WORDS "2.1 More" WORDS, places, COUNT(places));
 }
 
+TEST(a_lone_letter_may_belong_to_the_title)
+{
+    static const struct place places[] = {{"appendix-A", "A Grammar", NULL},
+                                          {"name-grammar", "A Grammar", NULL},
+                                          {"name-a-grammar", "A Grammar", NULL}};
+
+    check("Top\n\n1.  One" WORDS "A Grammar" WORDS "A.1 Rules" WORDS, places, COUNT(places));
+}
+
 TEST(figures_pages_and_references_have_anchors)
 {
     static const struct place places[] = {

@@ -62,6 +62,9 @@ TEXT_TEST(headings_of_every_age_are_found)
          "1=Scope;1.1=gss_name;A=Codes;A-1=Errors;"},
         {"1.  A title that is so long that it has no room in a single line and\n    goes on" WORDS,
          "1=A title that is so long that it has no room in a single line and goes on;"},
+        {"1.  One" WORDS "A Grammar" WORDS "A.1 Rules" WORDS "B Examples" WORDS,
+         "1=One;A=Grammar;A.1=Rules;B=Examples;"},
+        {"1.  One" WORDS "A Short Digression" WORDS "2.  Two" WORDS, "1=One;2=Two;"},
         {"Format\n------" WORDS, "=Format;"},
         /* The text may run on in the line. With a simple number it needs a gap, or other headings. */
         {"1. ON   It is so" RUNS_ON "2. NOT ON  It is so" RUNS_ON, "1=ON;2=NOT ON;"},
@@ -309,6 +312,16 @@ TEXT_TEST(paragraphs_flow_and_all_else_keeps_its_shape)
         {"   rule = first second third fourth fifth sixth seventh eighth ninth\n          tenth\n",
          "S2"},
         {"   To: loft\n   Subject: seeds\n", "S2"},
+        {"   Received: from the loft on the hill by the loft in the old valley\n"
+         "   Subject: the seeds that the birds are to be given in the winter\n   To: the keeper.\n",
+         "P1P1P1"},
+        {"   0000: 96 1b 9b 21 4f 7e e9 83 ec 27 a0 64 0c 77 4f be ba 2c f7 31\n"
+         "   0014: 78 31 be fd 1e 63 7d 6e 76 eb 2f 81 23 80 62 87 d3 18 f6 bc\n",
+         "S2"},
+        {"   Loft: a house on a roof or in a garden, in which the birds sit when\n"
+         "   they have come back from a long flight, and which is known as the\n"
+         "   Cote: the word is an old one.\n",
+         "P3"},
         {"   00C1C2B3 05419F5A 41344D7E 4359933D 734096F5 56197A9B 244342B8\n   6C2F0A11\n", "S2"},
         {"   name = first / second ; the name of a bird that is in the loft.\n", "S1"},
         {"   1.   o-------Feed------->\n", "S1"},
@@ -454,6 +467,9 @@ TEXT_TEST(an_anchor_names_a_section_by_number_or_title)
         {"appendix-a", "Extra"},
         {"appendix-A-2", "Extra"},
         {"section-appendix.a", "Extra"},
+        {"B", "APPENDIX B: Codes"},
+        {"appendix-b", "APPENDIX B: Codes"},
+        {"C", ""},
         {"name-sub-part", "Sub Part"},
         {"abstract", "Abstract"},
         {"name-sub", ""},
@@ -461,12 +477,12 @@ TEXT_TEST(an_anchor_names_a_section_by_number_or_title)
         {"1.1-1.3", ""},
         {"1.1..1.3", ""},
         {"page-3", ""},
-        {"2", ""},
+        {"3", ""},
         {"", ""},
     };
 
     read_text("Top\n\nAbstract" WORDS "1.  One" WORDS "1.1.  Sub Part" WORDS
-              "Appendix A.  Extra" WORDS);
+              "2.  APPENDIX B: Codes" WORDS "Appendix A.  Extra" WORDS);
     for (size_t i = 0; i < COUNT(cases); i++) {
         const struct rfc_section *s = rfc_anchor_find(t, cases[i][0]);
 
