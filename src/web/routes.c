@@ -11,6 +11,7 @@
 #include "p2pdi/common/base/json_write.h"
 #include "p2pdi/common/html/site.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
+#include "p2pdi/web/web.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -175,8 +176,8 @@ static enum di_err write_search_or_series_page(const struct page_request *v,
                                                const struct render_context *source, struct buf *out)
 {
     const struct search_query *q = &v->search.query;
-    const bool is_series =
-        q->series != RFC_SERIES_NONE && slice_trim(slice_of(q->typed_text)).n == q->series_span.len;
+    const bool is_series = q->series != RFC_SERIES_NONE &&
+                           rfc_location_trim(slice_of(q->typed_text)).n == q->series_span.len;
     const enum di_err err = is_series ? series_page(v, source, out) : DI_NOT_FOUND;
     return err == DI_NOT_FOUND ? search_page(v, source, out) : err;
 }
@@ -302,26 +303,27 @@ static const char *parse_parameter(struct slice name, struct slice value, struct
     return NULL;
 }
 
-/*
- * A server never sees the fragment, so the page also gets the anchor as a parameter, and reports if
- * it is missing.
- */
-void route_redirect(uint32_t rfc, const char *anchor, struct wire_fault *fault)
+void web_append_anchor(struct buf *out, const char *anchor)
 {
     char number[RFC_SECTION_SIZE];
+    if (rfc_anchor_parse_number(anchor, number)) {
+        buf_printf(out, "?section=%s", number);
+        markup_fragment(out, number);
+    } else if (scan_word(anchor, "name-|erratum-|line-") > 0) {
+        buf_append_char(out, '#');
+        html_url_component(out, slice_of(anchor));
+    } else if (anchor[0] != '\0') {
+        buf_append_str(out, "?section=");
+        html_url_component(out, slice_of(anchor));
+        buf_append_str(out, "#hit");
+    }
+}
+
+void route_redirect(uint32_t rfc, const char *anchor, struct wire_fault *fault)
+{
     struct buf rest;
     buf_init(&rest, sizeof fault->text - sizeof "read/99999999");
-    if (rfc_anchor_parse_number(anchor, number)) {
-        buf_printf(&rest, "?section=%s", number);
-        markup_fragment(&rest, number);
-    } else if (scan_word(anchor, "name-|erratum-|line-") > 0) {
-        buf_append_char(&rest, '#');
-        html_url_component(&rest, slice_of(anchor));
-    } else if (anchor[0] != '\0') {
-        buf_append_str(&rest, "?section=");
-        html_url_component(&rest, slice_of(anchor));
-        buf_append_str(&rest, "#hit");
-    }
+    web_append_anchor(&rest, anchor);
     wire_fault_set(fault, 302, "read/%u%.*s", rfc, (int)rest.len, buf_bytes(&rest));
     buf_fini(&rest);
 }

@@ -15,4 +15,10 @@
 /* The pages, for peer_config.addon. With peer_config.should_index, it also runs the indexer. */
 extern const struct addon web_addon;
 
+/*
+ * Appends to the URL of an RFC's page what opens it at the anchor, which may be "". A server never
+ * sees the fragment, so the page also gets the anchor as a parameter, and reports if it is missing.
+ */
+void web_append_anchor(struct buf *out, const char *anchor);
+
 #endif

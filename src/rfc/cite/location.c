@@ -3,6 +3,7 @@
 
 #include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/user_text.h"
+#include "p2pdi/rfc/cite/address.h"
 #include "p2pdi/rfc/cite/rfc_set.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -145,13 +146,38 @@ static void cut_section_page(struct slice *text, char anchor[RFC_ANCHOR_SIZE])
         text->n = (size_t)(dash - text->p);
 }
 
+/* Parses a URL whose path has one of the forms of the RFC Editor or the IETF. */
+static bool parse_url(struct slice text, struct rfc_location *out)
+{
+    struct slice path, query;
+    struct rfc_address address;
+
+    (void)(slice_strip_prefix(&text, SLICE("https://")) ||
+           slice_strip_prefix(&text, SLICE("http://")));
+
+    const struct slice host = slice_split(text, '/', &path);
+
+    path = slice_split(slice_after(text, host.n), '?', &query);
+    /* Neither the file "rfcs/2024.pdf" nor "example.org/doc/7" names an RFC. */
+    if (host.n < 3 || memchr(host.p, '.', host.n) == NULL ||
+        memmem(text.p, text.n, "rfc", 3) == NULL || !rfc_address_parse(path, query, &address))
+        return false;
+    out->series = address.series;
+    if (address.series == RFC_SERIES_NONE)
+        out->rfc = address.number;
+    else
+        out->series_number = address.number;
+    return true;
+}
+
 static bool parse_rfc(struct slice text, struct rfc_location *out)
 {
     bool is_bare = false;
 
     text = rfc_location_trim(text);
     cut_section_page(&text, out->anchor);
-    return parse_series(text, out) || (consume_rfc(&text, out, &is_bare) && text.n == 0);
+    return parse_url(text, out) || parse_series(text, out) ||
+           (consume_rfc(&text, out, &is_bare) && text.n == 0);
 }
 
 /* Parses "9110#8.3". The "#" in "RFC #9110" does not start an anchor. */

@@ -40,10 +40,10 @@ const char *rfc_series_text(enum rfc_series series)
 
 enum rfc_series rfc_series_parse(struct slice word, uint32_t *number)
 {
+    const size_t number_offset = word.n > 3 && word.p[3] == '-' ? 4 : 3; /* "bcp-14" */
     for (enum rfc_series series = RFC_SERIES_BCP; word.n > 3 && series <= RFC_SERIES_FYI; series++)
         if (slice_equal_nocase((struct slice){word.p, 3}, slice_of(series_names[series])) &&
-            text_parse_u32(slice_trim((struct slice){word.p + 3, word.n - 3}), RFC_NUMBER_MAX,
-                           number))
+            text_parse_u32(slice_trim(slice_after(word, number_offset)), RFC_NUMBER_MAX, number))
             return series;
     return RFC_SERIES_NONE;
 }

@@ -28,12 +28,14 @@ shows "$rs/" '2 RFCs'
 
 # A browser gets the page.
 for path in rfc/rfc8601 rfc/RFC08601.html rfc8601 html/8601 html/rfc8601.txt doc/html/rfc8601/ doc/rfc8601/history/ \
-    info/rfc8601/ rfc/inline-errata/rfc8601.html pdfrfc/rfc8601.txt.pdf rfc/rfc8601.pdf 'errata_search.php?a&rfc=8601'; do
+    info/rfc8601/ rfc/inline-errata/rfc8601.html pdfrfc/rfc8601.txt.pdf rfc/rfc8601.{pdf,json} \
+    'errata_search.php?a&rfc=8601'; do
     leads "http://$a/read/8601" "$a/$path" "${browser[@]}"
     [[ $path == *.html ]] || has head 'Vary: Accept,'
 done
 leads "http://$a/search?q=bcp+14" "$a/bcp/bcp14.txt" "${browser[@]}"
 leads "http://$a/search?q=std+97" "$a/info/std97"
+for series in bcp-14 %5BBCP14%5D; do shows "$a/search?q=$series" '<h1>BCP 14'; done
 
 # The name of a file gives that file, and a script gets the text.
 answers 200 "$a/rfc/rfc8601.txt" "${browser[@]}"
@@ -45,6 +47,7 @@ for accept in '*/*' 'text/html;q=0, text/plain'; do
     has head 'Vary: Accept, Accept-Encoding'
 done
 answers 404 "$a/rfc/rfc8601.pdf"
+answers 404 "$a/rfc/rfc8601.json"
 answers 404 "$a/bcp/bcp14.txt"
 
 # The RS passes on no byte of the visitor's path or query.

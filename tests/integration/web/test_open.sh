@@ -40,8 +40,9 @@ while IFS='|' read -r typed page; do
 done <<'ROWS'
 |/
 RFC 8609|/read/8609
-8609#4.2|/read/8609#section-4.2
-8609#A.1|/read/8609#appendix-A.1
+8609#4.2|/read/8609?section=4.2#section-4.2
+8609#A.1|/read/8609?section=A.1#appendix-A.1
+8609#figure-9|/read/8609?section=figure-9#hit
 8609#name-a b|/read/8609#name-a%20b
 8609 document|/search?q=8609%20document
 $(touch x); "ä" &=%s|/search?q=%24%28touch%20x%29%3B%20%22%C3%A4%22%20%26%3D%25s

@@ -39,6 +39,9 @@ static const struct {
     {"https://www.rfc-editor.org/rfc/rfc9110.html#section-8.3", 9110, "section-8.3"},
     {"https://www.w3.org/Protocols/rfc2616/rfc2616-sec14.html#sec14.9", 2616, "sec14.9"},
     {"https://www.w3.org/Protocols/rfc2616/rfc2616-sec14.html", 2616, "14"},
+    {"https://www.rfc-editor.org/rfc/pdfrfc/rfc9110.txt.pdf", 9110, ""},
+    {"www.rfc-editor.org/rfc/rfc9110.json", 9110, ""},
+    {"https://www.rfc-editor.org/rfc/rfc9110.xml#section-8.3", 9110, "section-8.3"},
     {"<https://example.org/doc/html/rfc9110#name-methods>.", 9110, "name-methods"},
 };
 
@@ -63,8 +66,15 @@ TEST(words_behind_a_number_may_be_a_title_or_a_search)
 {
     static const char *const doubtful[] = {"9111 freshness", "550 5.7.1", "rfc 9110 404",
                                            "rfc 1035 a", "9110 sections"};
-    static const char *const others[] = {
-        "", "#", "section 8.3", "9110-9112", "cache 9111", "all", "section 8.3 of the manual"};
+    static const char *const others[] = {"",
+                                         "#",
+                                         "section 8.3",
+                                         "9110-9112",
+                                         "cache 9111",
+                                         "all",
+                                         "section 8.3 of the manual",
+                                         "rfcs/2024.pdf",
+                                         "https://example.org/doc/7"};
     struct rfc_location place;
 
     for (size_t i = 0; i < sizeof(doubtful) / sizeof(doubtful[0]); i++) {
@@ -77,7 +87,9 @@ TEST(words_behind_a_number_may_be_a_title_or_a_search)
 
 TEST(a_series_stands_in_place_of_an_rfc)
 {
-    static const char *const names[] = {"bcp14", "[BCP 14].", "https://example.org/info/bcp14/"};
+    static const char *const names[] = {"bcp14", "[BCP 14].", "bcp-14",
+                                        "https://example.org/info/bcp14/",
+                                        "https://www.rfc-editor.org/rfc/bcp/bcp14.txt"};
     struct rfc_location place;
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {

@@ -10,7 +10,7 @@
 struct rfc_address {
     enum rfc_series series; /* RFC_SERIES_NONE if `number` is an RFC number */
     uint32_t number;
-    const char *format; /* "txt", "pdf", "xml" or "html" if the path names a file; else NULL */
+    const char *format; /* such as "txt" or "pdf" if the path names a file; else NULL */
 };
 
 /*
