@@ -43,6 +43,15 @@ has_not current.log '"rfc":10'
 expect 0 sections search rfc 10 birds and messages "${own[@]}"
 has sections.log 'OBSOLETE, see RFC 20' '10#1 Introduction' '10#2 Details'
 has_not sections.log 'RFC 20 '
+has_not sections.err 'further sections'
+mkdir long
+{ cat all/rfc30.txt && printf '\n%s.  More\n\n   A raven flies.\n' 4 5 6 7; } >long/rfc30.txt
+for words in raven ravven; do
+    expect 0 cut search rfc 30 "$words" --share long --classic
+    has cut.err 'further sections may match'
+done
+expect 0 question search how does a raven fly rfc 30 --share long --classic
+has_not question.err 'further sections'
 expect 0 slip search --json pidgeon "${own[@]}"
 has slip.log '"corrected":"pigeon"'
 expect 0 slip_told search -q pidgeon "${own[@]}"

@@ -113,7 +113,7 @@ TEST_WITH(a_search_answers_from_what_another_has_indexed_so_far, shelf_setup, sh
     const int writer = begin_writing(*state, "search.db");
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     assert_int_equal(count, 1);
-    assert_one_gap("still being indexed");
+    assert_one_gap("still being indexed; try again");
     assert_int_equal(close(writer), 0);
     assert_int_equal(search_for(*state, "carp", &count), DI_OK);
     assert_int_equal(count, 2);
