@@ -17,6 +17,7 @@
 #define LIST_TITLE_SIZE 400
 #define YEAR_FIRST 1968
 #define YEAR_COUNT 200
+#define CHECKED_BOX "<label><input type=\"checkbox\" checked name="
 
 /* The RFCs that this peer or another one holds, in ascending order. */
 struct rfc_listing {
@@ -214,16 +215,16 @@ static void put_filter_form(struct buf *out, const struct page_request *v)
     html_printf(out,
                 "<form class=\"search\" action=\"list\" aria-label=\"Filter the list\">"
                 "<input name=\"title\" value=\"%s\" aria-label=\"Title\" placeholder=\"Title\">"
-                "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Author\">"
+                "<input name=\"author\" value=\"%s\" aria-label=\"Author\" placeholder=\"Surname\">"
                 "<input name=\"since\" value=\"%s\" aria-label=\"Published since (year)\" "
                 "placeholder=\"Since\" "
                 "pattern=\"[0-9]{4}\" inputmode=\"numeric\">",
                 v->title, v->author, since);
     if (v->year != 0)
-        html_printf(out, "<input type=\"hidden\" name=\"year\" value=\"%u\">", v->year);
+        html_printf(out, CHECKED_BOX "\"year\" value=\"%u\">%u</label>", v->year, v->year);
     if (v->has_status)
-        html_printf(out, "<input type=\"hidden\" name=\"status\" value=\"%s\">",
-                    rfc_status_text(v->status));
+        html_printf(out, CHECKED_BOX "\"status\" value=\"%s\">%s</label>",
+                    rfc_status_text(v->status), rfc_status_text(v->status));
     html_printf(out, "<button>List</button></form>\n");
 }
 

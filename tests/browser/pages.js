@@ -43,6 +43,7 @@ async function closesContents(page) {
     const before = await page.evaluate(() => scrollY);
     const link = await page.getByRole('link', { name: 'Contents' }).boundingBox();
     await page.mouse.click(link.x + 5, link.y + 5);
+    await page.locator('article').waitFor({ state: 'hidden' }); // so the keyboard cannot reach its links
     await page.getByRole('link', { name: 'Close' }).click();
     await page.getByRole('navigation').waitFor({ state: 'hidden' });
     assert(before > 0);

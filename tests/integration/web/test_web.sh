@@ -67,7 +67,8 @@ xmllint --noout page
 
 # Lists and results.
 shows "$a/list?year=2001&status=informational&from=20" '2 to 4 of 4 RFCs'
-has page 'href="list?from=10&amp;year=2001&amp;status=Informational" rel="prev"'
+has page 'href="list?from=10&amp;year=2001&amp;status=Informational" rel="prev"' \
+    'checked name="year" value="2001">2001<' 'checked name="status" value="Informational">Informational<'
 shows "$a/list?year=1999" 'No matching RFCs'
 answers 400 "$a/list?status=good"
 shows "$a/search?q=pigeon" '<mark>pigeon</mark>'
