@@ -241,11 +241,11 @@ static void play_mirror(const struct edition_candidate *all)
 }
 
 /* A get downloads all[0] first. It keeps the evidence of each download, but not the text. */
-static void play_get(struct edition_candidate *all)
+static void play_get(uint32_t rfc, struct edition_candidate *all)
 {
     for (size_t downloads = 1;; downloads++) {
         require(downloads <= edition_count * edition_count + 1, "the downloads do not end");
-        verdict_examine_rfc(1, all, edition_count, 0, buf_slice(&find(&all[0])->text));
+        verdict_examine_rfc(rfc, all, edition_count, 0, buf_slice(&find(&all[0])->text));
         const size_t chosen = verdict_choose(all, edition_count);
         if (chosen == 0)
             break;
@@ -258,7 +258,7 @@ static void play_get(struct edition_candidate *all)
         require(!is_damaged(find(&all[0])), "a get takes a damaged copy");
 }
 
-static void play_round(struct slice original)
+static void play_round(uint32_t rfc, struct slice original)
 {
     struct edition_candidate all[EDITIONS_MAX] = {0};
 
@@ -270,7 +270,7 @@ static void play_round(struct slice original)
         all[i] = editions[i].offered;
     shuffle(all, edition_count);
     play_mirror(all);
-    play_get(all);
+    play_get(rfc, all);
     for (; edition_count > 0; edition_count--) {
         buf_fini(&editions[edition_count - 1].text);
         buf_fini(&editions[edition_count - 1].content);
@@ -300,7 +300,7 @@ TEST_WITH(no_change_to_a_generated_text_misleads_the_verdict, begin, NULL)
         for (uint64_t line = 1 + prng_below(&prng, 30); line > 0; line--)
             buf_printf(&text, "%s   Line %u.", one_in(4) ? "\n\n\f\n" : "\n", (unsigned)line);
         buf_append_str(&text, ends[round % (sizeof(ends) / sizeof(ends[0]))]);
-        play_round(buf_slice(&text));
+        play_round(1, buf_slice(&text));
     }
     buf_fini(&text);
     assert_true(counts.replaced > counts.rounds / 10);
@@ -342,7 +342,7 @@ TEST_WITH(no_change_to_a_real_rfc_misleads_the_verdict, begin, NULL)
                 rounds = 50;
             }
             for (; rounds > 0; rounds--)
-                play_round(buf_slice(&e.text));
+                play_round(rfc, buf_slice(&e.text));
         }
         buf_fini(&e.text);
     }
