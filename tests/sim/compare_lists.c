@@ -256,8 +256,9 @@ json_t *compare_server_lists(void)
             set_cell(row, "Reachable", listed_reachability(tsv, shelf_text(row, "Peer")));
         } else if (strcmp(shelf_text(row, "State"), "registered, but not connected") == 0) {
             set_cell(row, "State", "active"); /* only the page shows a closed tether */
-        } else if (strcmp(shelf_text(row, "Reachable"), "unknown") == 0) {
-            set_cell(row, "Reachable", "no"); /* the other lists have one word for both */
+        } else if (strcmp(shelf_text(row, "Reachable"), "unknown") == 0 ||
+                   strcmp(shelf_text(row, "Reachable"), "by tunnel") == 0) {
+            set_cell(row, "Reachable", "no"); /* the other lists have one word for all three */
         }
     }
     compare_tables("/peers.json", parse_json(bodies[2], "peers"), tsv, peers_json);

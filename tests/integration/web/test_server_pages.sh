@@ -40,6 +40,10 @@ kill -KILL "${pid[hidden]}"
 ended hidden 137
 eventually row_has 127.0.0.1:1024 '>registered, but not connected</span></td><td>no<'
 
+start_peer tunnelled --listen 0.0.0.0:0 --announce 1025 --tunnel
+offer tunnelled 0
+eventually row_has 127.0.0.1:1025 '>active</span></td><td>by tunnel<'
+
 start_peer closed --web off
 offer closed 0
 unlinked() { row_has "$at" '>active</span></td><td>yes<' && ! contains row href; }
@@ -65,6 +69,10 @@ has page '<h1>Invalid address</h1>' '<form'
 say large register
 event large registered
 eventually row_has "$large" '>active</span></td><td>yes<'
+python3 -c 'import socket, sys
+link = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+link.sendall(b"REGISTER P2P-DI/1.0\r\nPort: 1026\r\n\r\n")
+assert b" 20" in link.recv(99)' "${rs#*:}"
 kill "${pid[rs]}"
 ended rs 143
 freeze "${pid[large]}"
@@ -72,3 +80,9 @@ with_factor 3 start_rs rs
 eventually redirects "http://$small/" "$rs/library"
 eventually row_has "$large" 'not responding</span></td><td>no<'
 kill -CONT "${pid[large]}"
+
+# It has forgotten the tethers, but knows that these peers would keep one, unlike a minimal client.
+for port in 1024 1025; do
+    row_has 127.0.0.1:$port 'not connected' || fail "a peer without its tether is shown as $(cat row)"
+done
+row_has 127.0.0.1:1026 '>active<' || fail "a client that keeps no tether is shown as $(cat row)"
