@@ -43,7 +43,8 @@ struct unreached_diagnosis unreached_diagnose(const struct wire_peer_row *row, e
     const enum unreached_cause cause = infer_cause(row, err);
     const bool is_blocked = cause == UNREACHED_BEHIND_NAT || cause == UNREACHED_ISOLATED ||
                             cause == UNREACHED_AT_SERVER;
-    const bool is_original = strcmp(row->version, WIRE_LINE_VERSION) == 0;
+    /* A restarted server knows neither a peer's version nor its tunnel until that peer renews. */
+    const bool is_p2pdi = row->version[0] != '\0' && strcmp(row->version, WIRE_LINE_VERSION) != 0;
 
-    return (struct unreached_diagnosis){cause, is_blocked && row->tunnel.tag == 0 && !is_original};
+    return (struct unreached_diagnosis){cause, is_blocked && row->tunnel.tag == 0 && is_p2pdi};
 }

@@ -4,7 +4,8 @@
 #include "p2pdi/common/net/unreached.h"
 #include "p2pdi/common/wire/line.h"
 
-#define AT(where) .location = WIRE_PLACE_##where
+#define AT(where) .location = WIRE_PLACE_##where, .version = "2.3.0"
+#define FAR .location = WIRE_PLACE_ELSEWHERE
 #define REACHED .reachable = WIRE_REACHABLE_YES
 
 TEST(a_tunnel_is_advised_only_where_it_would_help)
@@ -23,7 +24,8 @@ TEST(a_tunnel_is_advised_only_where_it_would_help)
         {{AT(ELSEWHERE)}, DI_CANCELLED, {UNREACHED_BEHIND_NAT, true}},
         {{AT(ELSEWHERE), .tunnel.tag = 1}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
         {{AT(ELSEWHERE), .tunnel.tag = 1}, DI_NO_TUNNEL, {UNREACHED_TUNNEL_LIMIT, false}},
-        {{AT(ELSEWHERE), .version = WIRE_LINE_VERSION}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
+        {{FAR, .version = WIRE_LINE_VERSION}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
+        {{FAR, .version = ""}, DI_TIMEOUT, {UNREACHED_BEHIND_NAT, false}},
         {{AT(HERE), REACHED}, DI_REFUSED, {UNREACHED_EXITED, false}},
         {{AT(HERE), REACHED}, DI_TIMEOUT, {UNREACHED_UNKNOWN, false}},
         {{AT(HERE), .is_firewalled = true}, DI_REFUSED, {UNREACHED_BEHIND_NAT, true}},
