@@ -77,6 +77,6 @@ struct peer {
 };
 
 /* Implements addon_host.refresh_catalog (search_peers.c). */
-bool peer_refresh_catalog(struct peer *p);
+enum refresh_result peer_refresh_catalog(struct peer *p);
 
 #endif

@@ -9,9 +9,12 @@
  */
 #include "peer_impl.h"
 
+#include "p2pdi/common/base/array.h"
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
+
+#include <stdlib.h>
 
 struct neighbour_census {
     struct neighbours *neighbours;
@@ -44,14 +47,58 @@ static bool refresh_neighbours(struct peer *p)
            take_census(p).count > 0;
 }
 
-bool peer_refresh_catalog(struct peer *p)
+struct stranded_search {
+    struct neighbours *neighbours;
+    struct addr *silent; /* the neighbours that have stopped responding */
+    size_t silent_count, silent_cap;
+    uint32_t rfc;
+    bool is_stranded; /* all holders of `rfc` so far are silent */
+};
+
+static bool add_if_silent(void *arg, const struct wire_peer_row *row)
+{
+    struct stranded_search *s = arg;
+    if (neighbours_history(s->neighbours, &row->addr).has_failed &&
+        ARRAY_ROOM(s->silent, s->silent_count, s->silent_cap))
+        s->silent[s->silent_count++] = row->addr;
+    return true;
+}
+
+static bool visit_until_stranded(void *arg, const struct rfc_entry *e)
+{
+    struct stranded_search *s = arg;
+    if (e->rfc != s->rfc && s->is_stranded)
+        return false;
+    if (e->rfc != s->rfc || s->is_stranded)
+        s->is_stranded = !e->is_own && addr_is_among(s->silent, s->silent_count, &e->holder);
+    s->rfc = e->rfc;
+    return true;
+}
+
+/* Is there an RFC that only silent neighbours hold? */
+static bool has_stranded_rfc(struct peer *p)
+{
+    struct stranded_search s = {.neighbours = p->neighbours};
+    struct catalog_counts n;
+    catalog_count(p->catalog, &n);
+    if (n.document_count > n.held_count)
+        neighbours_walk(p->neighbours, add_if_silent, &s);
+    if (s.silent_count > 0)
+        catalog_walk(p->catalog, RFC_SCOPE_ALL, NULL, visit_until_stranded, &s);
+    free(s.silent);
+    return s.is_stranded;
+}
+
+enum refresh_result peer_refresh_catalog(struct peer *p)
 {
     if (!refresh_neighbours(p))
-        return false;
+        return REFRESH_PARTIAL;
     const struct query all = purpose_make_query(ASK_FOR_READER, clock_mono_us());
     if (query_many(&p->queries, &all) != DI_OK)
         log_write(LOG_DEBUG, "no other peer has sent its index");
-    return !take_census(p).has_unknown_index;
+    if (has_stranded_rfc(p))
+        return REFRESH_STRANDED;
+    return take_census(p).has_unknown_index ? REFRESH_PARTIAL : REFRESH_COMPLETE;
 }
 
 struct search_peer_walk {

@@ -35,16 +35,18 @@ static bool check_peers_for_missing_rfcs(struct renderer *w)
     lock_acquire(&w->refresh->lock);
     const int64_t began_us = clock_mono_us();
     if (began_us >= w->refresh->due_us) {
-        w->refresh->is_incomplete = !w->host->refresh_catalog(w->host->arg);
+        w->refresh->result = w->host->refresh_catalog(w->host->arg);
         const int64_t now_us = clock_mono_us();
         const int64_t pause_us =
             DI_MIN((now_us - began_us) * REFRESH_PAUSE_FACTOR, REFRESH_PAUSE_MAX_US);
         w->refresh->due_us = now_us + DI_MAX(pause_us, REFRESH_PAUSE_MIN_US);
     }
-    const bool is_incomplete = w->refresh->is_incomplete;
+    const enum refresh_result result = w->refresh->result;
     lock_release(&w->refresh->lock);
     catalog_count(w->host->catalog, &n);
-    w->has_unknown_holdings = is_incomplete && n.held_count < LOOKUP_FULL_LIBRARY_TEXTS;
+    w->has_unknown_holdings =
+        result == REFRESH_STRANDED ||
+        (result == REFRESH_PARTIAL && n.held_count < LOOKUP_FULL_LIBRARY_TEXTS);
     return n.document_count > n.held_count || w->has_unknown_holdings;
 }
 
@@ -138,9 +140,14 @@ static enum di_err read_local_text(const struct render_context *source, uint32_t
 static enum di_err find_text(const struct render_context *source, struct rendered_page *out)
 {
     struct lookup_rfc *doc = source->doc;
-    const enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
+    enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
     doc->shown_text = doc->text;
-    return err != DI_OK || doc->text != NULL ? err : lookup_open(source->lookup, LOOKUP_TEXT, doc);
+    if (err == DI_OK && doc->text == NULL)
+        err = lookup_open(source->lookup, LOOKUP_TEXT, doc);
+    /* A failed download leaves no warning, whereas a request for metadata finds the silent peers. */
+    if (err == DI_OK && doc->text == NULL)
+        err = lookup_open(source->lookup, LOOKUP_INFO, doc);
+    return err;
 }
 
 /* ---- the page -------------------------------------------------------------------------------- */

@@ -14,7 +14,7 @@
 struct catalog_refresh {
     struct lock lock; /* held during a refresh, so that no page shows half of its result */
     int64_t due_us;   /* when to repeat it */
-    bool is_incomplete;
+    enum refresh_result result;
 };
 
 /* The state of one rendering thread. All but the first four members start as zero. */

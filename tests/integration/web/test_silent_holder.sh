@@ -1,5 +1,6 @@
 #!/bin/bash
 # A silent holder makes one refresh of the pages slow. A few seconds later, they show a new holder's RFC all the same.
+# The pages warn of an RFC whose holders have all stopped responding, and name those holders.
 here=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/integration/helpers/lib.sh
 . "$here/../helpers/lib.sh"
@@ -21,3 +22,27 @@ start_peer new
 offer new 1
 advance_clock 6000
 shows "$front/list" read/20
+
+# A holder that was killed is as silent as one that hangs, and the test need not wait for it.
+new=$at
+cp -r new.rfcs twin.rfcs
+start_peer twin
+offer twin 1
+note='because a peer or the registration server is not responding'
+refresh() { advance_clock 6000 && answers 200 "$front/"; }
+refresh
+kill -KILL "${pid[twin]}"
+ended twin 137
+refresh
+has page read/20
+has_not page "$note"
+
+kill -KILL "${pid[new]}"
+ended new 137
+refresh
+has page "$note"
+for path in read/20 read/20.txt read/20-diff; do
+    answers 404 "$front/$path"
+    has page 'did not respond' "$new"
+    [[ $path == *-diff ]] || grep -qE "could not fetch it from ($new|$at)" page || fail "$path names no holder"
+done

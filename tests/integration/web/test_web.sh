@@ -151,7 +151,7 @@ freeze "${pid[b]}"
 curl -s --noproxy '*' -o waited "$a/read/40" &
 answers 200 "$a/read/20"
 wait $!
-has waited 'could not fetch it from another peer'
+has waited "could not fetch it from $b"
 
 # A byte of Latin-1 is noticed at each position in a long run of ASCII.
 for number in {100..131}; do

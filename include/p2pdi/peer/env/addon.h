@@ -12,15 +12,18 @@ struct catalog;
 struct peer_env;
 struct service_request;
 
+enum refresh_result {
+    REFRESH_COMPLETE,
+    REFRESH_PARTIAL,  /* the holdings of some peer are still unknown */
+    REFRESH_STRANDED, /* some RFC is held only by peers that have stopped responding */
+};
+
 /* The parts of the peer that an add-on may use. All are borrowed until its `stop` returns. */
 struct addon_host {
     struct peer_env *env;
     struct catalog *catalog;
-    /*
-     * Loads the other peers' holdings into the catalog. Returns false if those of some peer are
-     * still unknown. Blocks; any thread, as for those below.
-     */
-    bool (*refresh_catalog)(void *arg);
+    /* Loads the other peers' holdings into the catalog. Blocks; any thread, as for those below. */
+    enum refresh_result (*refresh_catalog)(void *arg);
     void (*walk_peers)(void *arg, bool (*visit)(void *arg, const struct wire_peer_row *row),
                        void *visit_arg);
     /* Like peer_walk_search_peers, visits only the peers that may receive search terms. */
