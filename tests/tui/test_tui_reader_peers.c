@@ -1,4 +1,4 @@
-/* An open reader follows links while the peers join and restart. */
+/* An open reader follows links while the peers join, restart and sleep. */
 
 #include "../support/test.h"
 
@@ -7,10 +7,11 @@
 #include "p2pdi/common/base/array.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
-#define READ_COMMAND "read 90010 --rs $RS --share $DIR/own --state $DIR/reader-state"
+#define READ_OPTIONS " --rs $RS --share $DIR/own --state $DIR/reader-state"
 #define LOST "RFC 90077 is not in the library"
 #define FOUND "Eels cross the ocean."
 
@@ -20,6 +21,8 @@ static int prepare(void **state)
 
     program_document("own", 90010, "Birds", "See RFC 90077.\n", 3);
     program_document("holder", 90077, "Fish", FOUND "\n", 3);
+    program_document("newcomer", 90078, "Frogs", "Frogs eat what RFC 90077 describes.\n", 3);
+    program_document("own", 90011, "Ponds", "See RFC 90078.\n", 3);
     return result;
 }
 
@@ -31,7 +34,7 @@ static void start_peer(struct vt *peer, const char *name, const char *options)
 
 static void open_reader(struct vt *reader)
 {
-    program_run(reader, 30, 100, READ_COMMAND);
+    program_run(reader, 30, 100, "read 90010" READ_OPTIONS);
     vt_wait(reader, "See RFC 90077");
 }
 
@@ -53,6 +56,45 @@ TEST(a_newcomer_is_found_and_a_signal_still_ends_the_reader)
     assert_int_equal(kill(reader.child, SIGTERM), 0);
     assert_int_equal(WEXITSTATUS(vt_wait_end(&reader)), 143);
     vt_stop(&reader);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST(an_earlier_holder_is_still_asked_after_a_newcomer_was_found)
+{
+    struct vt rs, reader, holder, newcomer;
+
+    program_rs(&rs);
+    start_peer(&holder, "holder", "");
+    program_run(&reader, 30, 100, "read 90011" READ_OPTIONS);
+    vt_wait(&reader, "See RFC 90078");
+    start_peer(&newcomer, "newcomer", "");
+    follow(&reader, "\t" ENTER, "Frogs eat");
+    program_quit(&rs); /* or the reader could find the holder again */
+    follow(&reader, "\t" ENTER, FOUND);
+    program_quit(&reader);
+    program_rs_again(&rs); /* so that the peers can leave */
+    program_quit(&newcomer);
+    program_quit(&holder);
+    program_quit(&rs);
+}
+
+TEST(a_silent_holder_is_named_and_is_asked_again_when_the_link_is_repeated)
+{
+    struct vt rs, reader, holder;
+    char message[VT_LINE];
+
+    program_rs(&rs);
+    start_peer(&holder, "holder", "");
+    program_address(&holder, "HOLDER");
+    program_next_factor(1);
+    open_reader(&reader);
+    vt_freeze(&holder);
+    snprintf(message, sizeof(message), "no response from %s (try again)", getenv("HOLDER"));
+    follow(&reader, "\t" ENTER, message);
+    assert_int_equal(kill(holder.child, SIGCONT), 0);
+    follow(&reader, ENTER, FOUND);
+    program_quit(&reader);
     program_quit(&holder);
     program_quit(&rs);
 }

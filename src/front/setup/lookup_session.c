@@ -153,18 +153,31 @@ static enum di_err create_lookup(struct lookup_session *q)
     return lookup_new(&cfg, &q->lookup);
 }
 
-/*
- * Replaces a cancelled struct lookup, which would otherwise stay cancelled and treat the peers that
- * it was waiting for as unresponsive.
- */
-void lookup_session_end_wait(struct lookup_session *q)
+void lookup_session_reset(struct lookup_session *q)
 {
     struct lookup *old = q->lookup;
-    if (q->is_wait_cancelled && create_lookup(q) == DI_OK) {
+    if (create_lookup(q) == DI_OK) {
         lookup_free(old);
         peer_table_fini(&q->silent_peers);
     }
+}
+
+void lookup_session_end_wait(struct lookup_session *q)
+{
+    if (q->is_wait_cancelled)
+        lookup_session_reset(q);
     q->is_waiting = q->is_wait_cancelled = false;
+}
+
+void lookup_session_name_silent_peers(const struct lookup_session *q, struct buf *names)
+{
+    char name[ADDR_TEXT_SIZE];
+    for (size_t i = 0; lookup_next_unresponsive(q->lookup, &i, name); i++)
+        buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+    for (size_t i = 0; i < q->silent_peers.count; i++) {
+        addr_format(&q->silent_peers.rows[i].addr, name);
+        buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+    }
 }
 
 static const struct wire_peer_row *find_row(const struct peer_table *t, const struct addr *addr)

@@ -118,6 +118,21 @@ static bool report_if_no_text_exists(struct app *a, uint32_t rfc)
     return absence != RFC_NOT_ABSENT;
 }
 
+static void report_not_found(struct app *a, uint32_t rfc)
+{
+    struct buf names;
+
+    buf_init(&names, sizeof(a->message));
+    if (a->cfg->name_silent_peers != NULL)
+        a->cfg->name_silent_peers(a->cfg->lookup_ctx, &names);
+    if (names.len > 0)
+        app_show_message(a, "RFC %u is not in the library; no response from %.*s (try again)", rfc,
+                         (int)names.len, buf_bytes(&names));
+    else
+        app_show_message(a, "RFC %u is not in the library", rfc);
+    buf_fini(&names);
+}
+
 /*
  * Starts the download, and returns its progress page. On failure, shows a message and returns NULL.
  */
@@ -130,7 +145,7 @@ static struct document *fetch_document(struct app *a, uint32_t rfc,
     if (report_if_no_text_exists(a, rfc))
         return NULL;
     if (a->cfg->start_fetch == NULL) {
-        app_show_message(a, "RFC %u is not in the library", rfc);
+        report_not_found(a, rfc);
         return NULL;
     }
     a->pending_document.title[0] = '\0';

@@ -59,6 +59,10 @@ struct lookup_session {
 enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
                                  enum di_err (*run)(struct lookup_session *q, void *arg),
                                  void *arg);
+/* Appends the addresses of the peers that the lookups skip because they have not responded. */
+void lookup_session_name_silent_peers(const struct lookup_session *q, struct buf *names);
+/* Replaces q->lookup with one that is not cancelled, and that asks the silent peers again. */
+void lookup_session_reset(struct lookup_session *q);
 /*
  * Resets the session if the user has cancelled a wait. Full-screen views call this after each
  * lookup.

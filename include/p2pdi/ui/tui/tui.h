@@ -112,6 +112,8 @@ struct tui_config {
      * Looks up notes as lookup_open does. The dashboard closes `doc`. If NULL, no notes are shown.
      */
     void (*look_up_notes)(void *library, unsigned parts, struct lookup_rfc *doc);
+    /* Appends the addresses of the peers that read_document has given up on. May be NULL. */
+    void (*name_silent_peers)(void *library, struct buf *names);
     /*
      * Replaces *out and returns true if there are new years and statuses of RFCs. They are looked
      * up again when the number of documents changes. Does not block. poll_briefs, start_search and
