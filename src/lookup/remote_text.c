@@ -45,7 +45,7 @@ static enum di_err try_holders(struct oneshot *client, uint32_t rfc,
     return err;
 }
 
-/* The cache has other entries than texts, so a cached text is checked like a downloaded one. */
+/* Takes the edition from the cache, or else downloads it and adds it to the cache. */
 static enum di_err get_edition(struct oneshot *client, struct lookup_cache *cache, uint32_t rfc,
                                const struct edition_candidate *c, int64_t deadline_us,
                                struct buf *out)
