@@ -2,6 +2,7 @@
 #include "p2pdi/rfc/metadata/content_check.h"
 
 #include "p2pdi/common/base/array.h"
+#include "p2pdi/common/base/minmax.h"
 #include "p2pdi/rfc/metadata/first_page.h"
 #include "p2pdi/rfc/text/scan_helpers.h"
 
@@ -205,6 +206,31 @@ const char *content_check_reject_reason(const struct content_check *t)
     return NULL;
 }
 
+/*
+ * A draft in Markdown may begin with a comment or a tag, but a line of prose comes before any <html>
+ * or <!doctype>. An error page may have a long comment, or nothing but tags. `text` is the start of
+ * `head`, from its first visible character.
+ */
+static bool may_be_draft(struct slice head, const char *text)
+{
+    bool is_in_comment = false;
+    if (scan_word(text, "<!--|<div|<h1|<a ") == 0)
+        return false;
+    (void)slice_strip_prefix(&head, TEXT_BOM);
+    while (head.p != NULL && head.n > 0) {
+        const struct slice line = slice_trim(slice_split(head, '\n', &head));
+        char copy[CONTENT_CHECK_HEAD_BYTES + 1] = "";
+        memcpy(copy, line.p, DI_MIN(line.n, sizeof copy - 1));
+        if (!is_in_comment && !strchr("<\r", copy[0])) /* strchr also finds the NUL */
+            return true;
+        is_in_comment = (is_in_comment || strstr(copy, "<!--") != NULL) &&
+                        memmem(line.p, line.n, "-->", 3) == NULL;
+        if (strcasestr(copy, "<html") != NULL || strcasestr(copy, "<!doctype") != NULL)
+            return false;
+    }
+    return is_in_comment;
+}
+
 bool content_check_is_failed_copy(struct slice head)
 {
     struct content_check t = {0};
@@ -212,12 +238,8 @@ bool content_check_is_failed_copy(struct slice head)
 
     content_check_feed(&t, head);
     memcpy(text, t.head, t.head_len);
-    /* A draft in Markdown may begin with one of these tags, but is no complete page. */
-    const bool may_be_draft = scan_word(text, "<!--|<div|<h1|<a ") > 0 &&
-                              strcasestr(text, "<html") == NULL &&
-                              strcasestr(text, "<!doctype") == NULL;
     return t.head_len == 0 || t.longest_nul_run == t.size_bytes ||
-           (scan_word(text, html_tags) > 0 && !may_be_draft) ||
+           (scan_word(text, html_tags) > 0 && !may_be_draft(head, text)) ||
            is_error_message((struct slice){t.head, t.head_len}, text);
 }
 

@@ -105,6 +105,7 @@ rfc13.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 RFC-0013.txt|Acme Working Group\nRequest for Comments: 13\n\n$proposal
 rfc13.txt|%5000s$proposal
 rfc8602.txt|<!-- a draft -->\n$proposal
+rfc8602.txt|<!-- a draft -->\nBegin each page with <html>.\n
 rfc8602.txt|<div align="center">Acme</div>\n$proposal
 rfc8602.txt|{"proposal": "close an office"}\n
 END
@@ -155,6 +156,9 @@ rfc8602.txt| \n\n
 rfc8602.txt|\0\0\0\0\0\0\0\0
 rfc8602.txt|<html><body>Please log in</body></html>\n
 rfc8602.txt|<!-- saved -->\n<html><body>Please log in</body></html>\n
+rfc8602.txt|<!-- Padding for\nold browsers%600s-->\n<!DOCTYPE html>\n<html><body>\nPlease log in\n</body></html>\n
+rfc8602.txt|<a href="/login">Found</a>.\n\n
+rfc8602.txt|<h1>Sorry</h1>\r\n\r\n<p>Try again later.</p>\r\n<hr>\r\n
 rfc8602.txt|404: Not Found\n
 END
 
