@@ -74,7 +74,8 @@ static enum di_err listing_fill(struct rfc_listing *s, const struct render_conte
     struct rfc_numbers elsewhere = {0};
     struct briefs briefs = {0};
     catalog_walk(source->catalog, RFC_SCOPE_OWN, NULL, add_local_rfc, &local);
-    enum di_err err = select_offered_missing(source->catalog, 1, RFC_NUMBER_MAX, NULL, &elsewhere);
+    /* Not only the missing ones: a withheld text is not missing, and must leave no gap. */
+    enum di_err err = select_offered(source->catalog, &elsewhere);
     if (err == DI_OK && source->has_second_library)
         err = lookup_cards(source->lookup, NULL, add_card_rfc, &local);
     number_set_add_all(&all, &local);

@@ -53,10 +53,14 @@ struct doc *doc_table_peek(struct library *lib, uint32_t key)
 
 /* ---- notifications --------------------------------------------------------------------------- */
 
-/* A text that differs from the signed list is hidden but kept, since a later list may allow it. */
+/*
+ * A text that differs from the signed list is hidden but kept, since a later list may allow it. A
+ * withheld text is exempt: if it counted as missing, a download would replace or hide it.
+ */
 static bool is_untrusted(const struct library_doc *doc)
 {
-    return doc->format == LIBRARY_TXT && trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
+    return doc->format == LIBRARY_TXT && !doc->is_withheld &&
+           trust_check(doc->rfc, &doc->sha256) == TRUST_DIFFERS;
 }
 
 static void notify_doc(struct library *lib, const struct doc *d)

@@ -154,6 +154,20 @@ enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t l
     return out->err;
 }
 
+static bool collect_offered_row(void *arg, const struct rfc_entry *e)
+{
+    struct rfc_numbers *numbers = arg;
+    if (!e->is_own && !ends_with(numbers, e->rfc) && trust_allows(e->rfc, &e->sha256))
+        numbers_add(numbers, e->rfc);
+    return numbers->err == DI_OK;
+}
+
+enum di_err select_offered(struct catalog *c, struct rfc_numbers *out)
+{
+    catalog_walk(c, RFC_SCOPE_ALL, NULL, collect_offered_row, out);
+    return out->err;
+}
+
 bool select_is_available(struct catalog *c, uint32_t rfc)
 {
     struct range_walk s = {.first = rfc, .last = rfc};

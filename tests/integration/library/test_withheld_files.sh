@@ -1,7 +1,10 @@
 #!/bin/bash
 # A peer in a directory that the user has not chosen tells nobody about an unrecognised file, but its owner still finds it.
+here=$(dirname "$(realpath "$0")")
 # shellcheck source=tests/integration/helpers/lib.sh
-source "$(dirname "$0")/../helpers/lib.sh"
+source "$here/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/signed.sh
+source "$here/../helpers/signed.sh"
 
 export HOME=$work/home
 unset XDG_STATE_HOME XDG_CONFIG_HOME
@@ -153,6 +156,7 @@ done
 [[ ! -e rfcs/rfc8603.txt ]] || fail 'a download hides the proposal'
 cmp excerpt rfcs/rfc21.txt
 cmp {holder.,}rfcs/rfc8604.txt
+eventually shows list 'href="read/8603" rel=nofollow' # a gap in the list would betray the proposal
 expect 0 update update --search=no --share rfcs --from holder.rfcs 21 8603
 eventually is_served rfc8603.txt
 rm -f rfcs/rfc08603.txt
@@ -182,6 +186,26 @@ expect 0 listed info 5001 --rs 127.0.0.1:1 --search=no
 touch -d '2 years ago' rfcs rfcs/*
 start_unchosen --search=no
 shows info/5001.json 'Memo 5001'
+ended a 0
+cd ..
+
+echo 'a signed list does not make a withheld text count as missing'
+signer librarian
+sign holder.rfcs
+mkdir trusting
+cd trusting
+document rfcs 8601
+start_unchosen --search=no --trust "$signer"
+proposal rfcs/rfc08603.txt none
+proposal rfcs/rfc8604.txt none
+has a.err 'not sharing rfc08603.txt' 'not sharing rfc8604.txt'
+for request in 8604 all; do
+    say a "get $request"
+    event a complete
+done
+cmp {../holder.,}rfcs/rfc21.txt
+[[ ! -e rfcs/rfc8603.txt ]] || fail 'a download hides the proposal'
+has rfcs/rfc8604.txt zeppelins
 ended a 0
 cd ..
 

@@ -91,6 +91,8 @@ size_t numbers_ranges(const struct rfc_numbers *sorted, struct rfc_range *out, s
  */
 enum di_err select_offered_missing(struct catalog *c, uint32_t first, uint32_t last,
                                    const struct addr *from, struct rfc_numbers *out);
+/* Adds all documents that other peers offer. */
+enum di_err select_offered(struct catalog *c, struct rfc_numbers *out);
 /* Is the RFC in the library, or does another peer offer it? */
 bool select_is_available(struct catalog *c, uint32_t rfc);
 /* Does the request include this document? */
