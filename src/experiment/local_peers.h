@@ -64,7 +64,7 @@ enum di_err local_peers_start_extra_peer(struct local_peers *s, uint16_t rs_port
  */
 enum di_err local_peers_poll(struct local_peers *s, struct pollfd others[2]);
 /*
- * Runs an interactive peer with an empty library, until it exits or interrupt_fd is readable. The
+ * Runs the last peer of the task interactively, until it exits or interrupt_fd is readable. The
  * children's events are not reported meanwhile, so the user may kill one of them.
  */
 enum di_err local_peers_run_interactive(struct local_peers *s, uint16_t rs_port, int interrupt_fd,

@@ -98,10 +98,9 @@ enum di_err experiment_execute(struct experiment_runner *runner, struct experime
                                char why[DI_LONG_WHY_SIZE]);
 
 /*
- * Starts an RS and all peers but one, each with its share of the documents behind a slow link. Then
- * runs the last peer interactively, with an empty library, until the user quits. Never leaves a
- * process running. Errors as for experiment_execute. Afterwards, only experiment_close may be
- * called.
+ * Starts an RS and all peers of task 2 but one. Then runs the last peer interactively, behind a
+ * slow link, until the user quits. Never leaves a process running.
+ * Errors as for experiment_execute. Afterwards, only experiment_close may be called.
  */
 enum di_err experiment_run_interactive(struct experiment_runner *runner,
                                        char why[DI_LONG_WHY_SIZE]);
