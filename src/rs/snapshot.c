@@ -16,6 +16,10 @@
 #include <string.h>
 
 #define NO_ROW UINT32_MAX
+/* Without a dashboard, the server keeps few requests, and limits the rate of their heads. */
+#define UNWATCHED_REQUESTS_MAX 256 /* see rows_drop_front */
+#define UNWATCHED_HEADS_BURST 50
+#define UNWATCHED_HEADS_GAP_US (500 * CLOCK_US_PER_MS)
 #define OUTSIDERS_US (60 * CLOCK_US_PER_S) /* a refused peer retries within this time */
 
 struct rs_view {
@@ -24,6 +28,7 @@ struct rs_view {
     _Atomic(bool) is_notified; /* on_change() was called since the last snapshot */
     _Atomic(bool)
         has_dashboard; /* a dashboard is open: from the first snapshot until rs_stop_snapshots */
+    _Atomic(int64_t) heads_due_us; /* without a dashboard, heads are dropped until then */
 
     struct lock lock; /* guards the fields below */
     struct snap_builder board;
@@ -135,18 +140,35 @@ static const enum snap_request_kind request_kinds[WIRE_METHOD_COUNT] = {
     [WIRE_TUNNEL] = SNAP_REQUEST_OTHER,
 };
 
+/*
+ * Takes a turn to keep a request's heads, or returns false if none is left. Masking the heads
+ * doubles the cost of a request, so a busy server without a dashboard skips most of them.
+ */
+static bool take_heads_turn(struct rs_view *v, int64_t now_us)
+{
+    const int64_t due_us = v->heads_due_us;
+    if (due_us > now_us)
+        return false;
+    const int64_t earliest_us = now_us - UNWATCHED_HEADS_BURST * UNWATCHED_HEADS_GAP_US;
+    v->heads_due_us = DI_MAX(due_us, earliest_us) + UNWATCHED_HEADS_GAP_US;
+    return true;
+}
+
 void rs_view_record_request(const struct service_request *q, bool understood)
 {
     struct rs_view *v = rs_from_request(q)->view;
-    if (v == NULL || !atomic_load_explicit(&v->has_dashboard, memory_order_relaxed))
+    if (v == NULL)
         return;
     /* Tunnels would crowd out the other requests, so the dashboard only counts them. */
     if (understood && q->parsed->method == WIRE_TUNNEL && q->status == 200)
         return;
     struct rows *requests = &v->board.content.requests;
-    struct snap_heads heads = {
-        service_head_text(q->message),
-        service_head_text((struct slice){q->response_head, q->response_head_len})};
+    const bool is_watched = atomic_load_explicit(&v->has_dashboard, memory_order_relaxed);
+    struct snap_heads heads = {0};
+    if (is_watched || take_heads_turn(v, q->now_us))
+        heads = (struct snap_heads){
+            service_head_text(q->message),
+            service_head_text((struct slice){q->response_head, q->response_head_len})};
     lock_acquire(&v->lock);
     struct snap_request *row = rows_append(requests);
     if (row != NULL) {
@@ -159,8 +181,9 @@ void rs_view_record_request(const struct service_request *q, bool understood)
             .heads = heads,
         };
         /* The label is the row's permanent number plus one. */
-        server_conn_label_parked(q->conn, requests->first_row_number + requests->count);
-        rows_drop_front(requests, SNAP_REQUESTS_MAX);
+        if (heads.request != NULL)
+            server_conn_label_parked(q->conn, requests->first_row_number + requests->count);
+        rows_drop_front(requests, is_watched ? SNAP_REQUESTS_MAX : UNWATCHED_REQUESTS_MAX);
     } else {
         snap_heads_fini(&heads);
     }
@@ -257,14 +280,10 @@ static void read_counters(const struct rs *rs, struct snap_rs_status *s)
                      STATS_GET(&rs->stats, handshakes_failed_total);
 }
 
-/*
- * Starts collecting records and requests for the dashboard. The caller holds the registry's
- * lock.
- */
+/* Starts collecting records for the dashboard. The caller holds the registry's lock. */
 static void start_watching(struct rs *rs, struct rs_view *v)
 {
     struct snap_rs_status *s = &v->board.content.rs;
-    rs->tracer.keeps_heads = true;
     atomic_store(&v->has_dashboard, true);
     reload_records(rs->registry, v);
     lock_acquire(&v->lock);
@@ -305,7 +324,6 @@ static void update_status_locked(struct rs *rs, struct rs_view *v, uint64_t stor
     struct snap_rs_status *s = &v->board.content.rs;
     lock_assert_held(&v->lock);
     read_counters(rs, s);
-    s->refused_count = STATS_GET(&rs->stats, connections_refused_total);
     s->load = stats_load(&rs->stats);
     s->poll_count = rs->tracer.poll_count;
     s->addr = *server_addr(rs->service.server);
@@ -351,10 +369,8 @@ void rs_stop_snapshots(struct rs *rs)
     struct rs_view *v = rs->view;
     lock_acquire(&rs->registry->lock);
     atomic_store(&v->has_dashboard, false);
-    rs->tracer.keeps_heads = false;
     lock_acquire(&v->lock);
     rows_clear(&v->board.content.records);
-    rows_clear(&v->board.content.requests);
     lock_release(&v->lock);
     lock_release(&rs->registry->lock);
 }
@@ -369,6 +385,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
         return DI_NOMEM;
     v->on_change = cfg->on_change;
     v->on_change_arg = cfg->on_change_arg;
+    v->heads_due_us = INT64_MIN;
     v->second_start_us = v->minute_start_us = clock_mono_us();
     lock_init(&v->lock);
     snap_builder_init(&v->board);
@@ -377,6 +394,7 @@ enum di_err rs_view_start(struct rs *rs, const struct rs_config *cfg)
     (void)text_sanitise(store, sizeof(store), slice_of(raw));
     v->board.content.rs.store_description = shared_text_new(slice_of(store));
     rs->view = v;
+    rs->tracer.keeps_heads = true;
     return DI_OK;
 }
 

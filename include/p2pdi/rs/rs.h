@@ -63,8 +63,8 @@ void rs_adopt_conn(struct rs *rs, struct server_conn *c);
  */
 struct snapshot *rs_snapshot(struct rs *rs);
 /*
- * Stops collecting data for the dashboard until the next rs_snapshot. Call this when no dashboard
- * is attached, from the thread that calls rs_snapshot.
+ * Collects only the latest requests and the log until the next rs_snapshot. Call this when no
+ * dashboard is attached, from the thread that calls rs_snapshot.
  */
 void rs_stop_snapshots(struct rs *rs);
 /* Adds a line to the dashboard's log. `level` is an enum snap_level. Any thread. */

@@ -202,6 +202,19 @@ TEST_RS(the_dashboard_counts_each_kind_of_request_and_follows_a_record)
     assert_int_equal(look()->rs.known_peer_count, 1);
 }
 
+TEST_RS(without_a_dashboard_only_the_latest_requests_are_kept)
+{
+    enum { SENT = 600 };
+
+    open_dashboard();
+    rs_stop_snapshots(rs);
+    const uint64_t cookie = join();
+
+    for (int n = 0; n < SENT; n++)
+        assert_int_equal(ask_anew("PQUERY", cookie, ""), 204);
+    assert_in_range(look()->requests.count, 100, SENT - 1);
+}
+
 #define DAY_S INT64_C(86400)
 
 static uint64_t visit(void)

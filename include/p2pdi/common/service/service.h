@@ -114,7 +114,7 @@ struct service_tracer {
      */
     _Atomic(void (*)(void *watcher, const struct service_exchange *x)) on_exchange;
     _Atomic(void *) exchange_arg;
-    _Atomic(bool) keeps_heads;    /* a dashboard is open, which shows the heads of exchanges */
+    _Atomic(bool) keeps_heads;    /* the heads of exchanges are kept for a dashboard */
     _Atomic(uint64_t) poll_count; /* automatic requests for changes, sent or received */
 };
 /* Reports the exchange to t->on_exchange. A long poll is only counted. Any thread. */
