@@ -40,7 +40,7 @@ static void start_all(void)
     program_rs(&rs);
     program_peer(&holder, 30, 100, "full", "");
     vt_wait(&holder, "registered  TTL");
-    program_peer(&peer, 30, 100, "empty", "");
+    program_peer(&peer, 30, 100, "empty", " 2>&1");
     vt_wait(&peer, "registered  TTL");
     vt_wait(&rs, "2 active");
 }
@@ -131,6 +131,8 @@ TEST(downloads_are_read_and_mistakes_explained)
     vt_wait_end(&peer);
     assert_int_equal(WEXITSTATUS(peer.status), 143);
     assert_false(peer.alternate);
+    vt_assert(&peer, vt_find(&peer, "total: 10 RFCs, ") >= 0);
+    vt_assert(&peer, vt_find(&peer, "the log is saved in") >= 0);
     vt_stop(&peer);
     vt_wait(&rs, "1 active");
     program_quit(&holder);

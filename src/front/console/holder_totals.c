@@ -7,7 +7,10 @@
 #include "p2pdi/ui/widget/column.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
 
 struct holder_entry {
     UT_hash_handle hh;
@@ -34,11 +37,19 @@ static struct holder_entry *get_entry(struct holder_entry **table, const struct 
     return NULL;
 }
 
+/* Does the name tell a holder from others? Not if it is this machine's name, or an address. */
+static bool is_distinctive(const char *name, const char *own_name)
+{
+    return strcmp(name, own_name) != 0 && !addr_parse_host(slice_of(name), &(struct addr){0});
+}
+
 /* Keeps only the listed peers and those that have sent files, so that the table stays small. */
 static void note_peer_ids(struct holder_entry **table, const struct peer_event *peers)
 {
     struct holder_entry *h = NULL, *next = NULL;
+    char own_name[WIRE_NAME_SIZE] = "";
 
+    (void)gethostname(own_name, sizeof(own_name) - 1);
     HASH_ITER (hh, *table, h, next) {
         if (h->total.files == 0) {
             // NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it does not see that uthash unlinks h
@@ -47,9 +58,14 @@ static void note_peer_ids(struct holder_entry **table, const struct peer_event *
         }
     }
     for (size_t i = 0; i < peers->count; i++) {
+        const char *name = peers->rows[i].name;
+
         h = get_entry(table, &peers->rows[i].addr);
-        if (h != NULL)
-            h->total.peer_id = peers->rows[i].peer_id;
+        if (h == NULL)
+            continue;
+        h->total.peer_id = peers->rows[i].peer_id;
+        snprintf(h->total.name, sizeof(h->total.name), "%s",
+                 is_distinctive(name, own_name) ? name : "");
     }
 }
 
@@ -75,10 +91,11 @@ static void append_text(struct buf *out, const struct holder_total *t)
     addr_format(&t->addr, addr);
     text_format_bytes(t->bytes, size);
     format_finished_time(time, t->transfer_us);
-    /* The address is last, so that a narrow log pane does not cut off the time. */
+    /* The holder is last, so that a narrow log pane does not cut off the time. */
     buf_printf(out, "total: %" PRIu64 " RFCs, %s in %s from ", t->files, size, time);
     if (t->peer_id != 0) /* in parentheses, the dashboard does not replace the address by the ID */
-        buf_printf(out, "peer %" PRIu32 " (%s)\n", t->peer_id, addr);
+        buf_printf(out, "peer %" PRIu32 " (%s)%s%s\n", t->peer_id, addr,
+                   *t->name != '\0' ? " " : "", t->name);
     else
         buf_printf(out, "%s\n", addr);
 }
@@ -103,6 +120,12 @@ void holder_totals_report(struct holder_entry **table, bool json, int64_t since_
         else if (h->total.files > 1)
             append_text(out, &h->total);
     }
+}
+
+void holder_totals_rewind(struct holder_entry *table)
+{
+    for (struct holder_entry *h = table; h != NULL; h = h->hh.next)
+        h->is_reported = false;
 }
 
 void holder_totals_free(struct holder_entry **table)

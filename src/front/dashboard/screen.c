@@ -52,6 +52,7 @@ struct screen {
     _Atomic(bool) should_quit;   /* a `quit` command has run */
     struct log_file log;         /* guarded by events->lock */
     bool is_hidden;              /* not on a terminal; only `p2pdi top` shows it */
+    bool is_nested;              /* started by the demo; see SCREEN_NESTED_ENV */
     struct viewers *viewers;
     _Atomic(bool) has_viewer;
     struct events viewer_events; /* sends all lines to the viewers' log, not to a stream */
@@ -355,6 +356,9 @@ static enum cli_exit run_dashboard(struct screen *s, const struct tui_config *ca
         s->peer != NULL ? search_worker_new(&worker_config, &cfg) : NULL;
     signals_set_exit_callback(on_signal, s);
     enum cli_exit code = screen_run(s->events, &cfg, s->state_root);
+    events_repeat_results(s->events);
+    if (s->log.fd >= 0 && !s->is_nested)
+        events_info(s->events, "the log is saved in %s", s->log.path);
     search_worker_free(search_worker);
     return code;
 }
@@ -513,6 +517,7 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
     *out = NULL;
     if (code != CLI_EXIT_OK)
         return code;
+    const bool is_nested = getenv(SCREEN_NESTED_ENV) != NULL;
     if (!is_hidden) /* do this early: setenv is unsafe once the peer's threads run */
         (void)setenv(SCREEN_NESTED_ENV, "1", 1);
     struct screen *s = calloc(1, sizeof(*s));
@@ -520,6 +525,7 @@ enum cli_exit screen_open(const struct options *o, const char *library, struct e
     if (err == DI_OK) {
         s->events = e;
         s->is_hidden = is_hidden;
+        s->is_nested = is_nested;
         s->viewer_events = (struct events){.on_line = on_line,
                                            .line_arg = s,
                                            .level = EVENTS_NORMAL,

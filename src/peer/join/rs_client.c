@@ -64,7 +64,9 @@ static void read_host_info(struct rs_client *c)
     struct utsname u;
     (void)snprintf(c->user_agent, sizeof(c->user_agent), WIRE_AGENT "%s", p2pdi_version());
     char host[NAME_SIZE] = "";
-    if (gethostname(host, sizeof(host) - 1) != 0)
+    if (c->env->cfg.name != NULL)
+        snprintf(host, sizeof(host), "%s", c->env->cfg.name);
+    else if (gethostname(host, sizeof(host) - 1) != 0)
         host[0] = '\0';
     (void)text_sanitise(c->host, sizeof(c->host), slice_of(host));
     if (uname(&u) == 0) {

@@ -56,7 +56,7 @@ limits=$(sed -n '/^## Scripting/,/^## The acc/p' "$PAGE" | grep -o -e '--up [0-9
 start rs rs --json
 event rs listening
 type_task 'One holder' script1 5
-[[ $(grep -h ^total script1/*.log | grep -c '^total: 60 RFCs, .* from peer [0-9]* (127.0.0.1:7700)$') == 5 ]] ||
+[[ $(grep -h ^total script1/*.log | grep -c '^total: 60 RFCs, .* from peer [0-9]* (127.0.0.1:7700) p0$') == 5 ]] ||
     fail 'the logs lack a total'
 P2PDI_JSON=yes type_task 'Six holders' script2 6
 # No peer passes on its downloads, so each gets ten RFCs from each of the others.

@@ -41,6 +41,7 @@ static const struct sample {
     [KIND_RULE] = {"a", NULL},
     [KIND_RFCS] = {"793", "x"},
     [KIND_NAME] = {"Pike", NULL},
+    [KIND_LABEL] = {"my_laptop", "a b"},
     [KIND_YEAR] = {"2007", "x"},
     [KIND_TASK] = {"swarm", "4"},
     [KIND_INVITATION] = {"a:7/b", NULL},

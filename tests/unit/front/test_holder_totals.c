@@ -3,6 +3,9 @@
 
 #include "p2pdi/front/console/holder_totals.h"
 
+#include <stdio.h>
+#include <unistd.h>
+
 static struct holder_entry *table;
 
 static void download_from(uint16_t port)
@@ -53,6 +56,31 @@ TEST(holders_are_listed_by_id_even_after_they_have_left)
     holder_totals_on_event(&table, &(struct peer_event){.kind = PEER_EV_PEERS});
     expect_report(false, "total: 2 RFCs, 200 B in 0.5000s from peer 4 (10.0.0.1:2)\n"
                          "total: 2 RFCs, 200 B in 0.5000s from peer 9 (10.0.0.1:1)\n");
+    holder_totals_free(&table);
+}
+
+TEST(a_total_ends_with_a_name_that_tells_its_holder_from_others)
+{
+    struct wire_peer_row row = {.addr = addr_ipv4(10, 0, 0, 1, 1), .peer_id = 9};
+    char host[WIRE_NAME_SIZE] = "", expected[200];
+    /* The original's programs send their address as their name. */
+    const struct {
+        const char *name, *shown;
+    } cases[] = {
+        {"p2", " p2"}, {host, ""}, {"my_laptop", " my_laptop"}, {"10.0.0.1", ""}, {"", ""}};
+
+    (void)gethostname(host, sizeof(host) - 1);
+    download_from(1);
+    download_from(1);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        snprintf(row.name, sizeof(row.name), "%s", cases[i].name);
+        holder_totals_on_event(
+            &table, &(struct peer_event){.kind = PEER_EV_PEERS, .rows = &row, .count = 1});
+        holder_totals_rewind(table);
+        snprintf(expected, sizeof(expected),
+                 "total: 2 RFCs, 200 B in 0.5000s from peer 9 (10.0.0.1:1)%s\n", cases[i].shown);
+        expect_report(false, expected);
+    }
     holder_totals_free(&table);
 }
 

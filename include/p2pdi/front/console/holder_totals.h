@@ -12,7 +12,8 @@ struct holder_entry;
 
 struct holder_total {
     struct addr addr;
-    uint32_t peer_id; /* 0: no server has listed the holder */
+    uint32_t peer_id;          /* 0: no server has listed the holder */
+    char name[WIRE_NAME_SIZE]; /* empty unless it tells the holder from others */
     uint64_t files, bytes;
     int64_t transfer_us; /* the sum of the files' timers */
 };
@@ -25,6 +26,8 @@ void holder_totals_on_event(struct holder_entry **table, const struct peer_event
  */
 void holder_totals_report(struct holder_entry **table, bool json, int64_t since_start_us,
                           struct buf *out);
+/* Makes the next report list every holder again. */
+void holder_totals_rewind(struct holder_entry *table);
 void holder_totals_free(struct holder_entry **table);
 
 #endif

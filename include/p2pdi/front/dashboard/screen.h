@@ -13,7 +13,10 @@
 #include "p2pdi/rs/rs.h"
 #include "p2pdi/ui/tui/tui.h"
 
-/* Set for a `p2pdi top` that is started from a dashboard, so that it labels the q key "back". */
+/*
+ * Set for a dashboard that is started from another screen. `p2pdi top` then labels the q key
+ * "back", and the demo's peer does not name its log, which the demo deletes.
+ */
 #define SCREEN_NESTED_ENV "P2PDI_IN_DASHBOARD"
 
 struct screen;

@@ -6,6 +6,7 @@
 #include "p2pdi/front/console/progress.h"
 #include "p2pdi/front/console/signals.h"
 #include "p2pdi/front/dashboard/demo.h"
+#include "p2pdi/front/dashboard/screen.h"
 #include "p2pdi/front/setup/setup.h"
 #include "p2pdi/front/setup/unusable_files.h"
 
@@ -557,6 +558,17 @@ enum cli_exit cmd_experiment(struct cmd_context *w, struct events *e)
     return code;
 }
 
+/* Prints the demo's summary first, so that the peer's results are the last lines on the terminal. */
+static enum cli_exit run_own_peer(struct experiment_session *s, const struct experiment *x)
+{
+    if (experiment_completed_count(x) > 0)
+        print_report(s->events, x, true);
+    event_writer_flush(&s->events->writer);
+    (void)setenv(SCREEN_NESTED_ENV, "1", 1);
+    experiment_set_observer(s->runner, signals_fd(), NULL, NULL);
+    return report_outcome(s, experiment_run_interactive(s->runner, s->why), x);
+}
+
 enum cli_exit cmd_demo(struct cmd_context *w, struct events *e)
 {
     struct experiment_session s = {.options = w->options, .events = e};
@@ -570,15 +582,14 @@ enum cli_exit cmd_demo(struct cmd_context *w, struct events *e)
     if (code != CLI_EXIT_OK)
         return code;
 
-    enum di_err err = run_tasks(&s, &x);
+    const enum di_err err = run_tasks(&s, &x);
 
-    if (s.wants_own_peer && (err == DI_OK || err == DI_CANCELLED)) {
-        experiment_set_observer(s.runner, signals_fd(), NULL, NULL);
-        err = experiment_run_interactive(s.runner, s.why);
-    }
-    code = report_outcome(&s, err, &x);
+    if (s.wants_own_peer && (err == DI_OK || err == DI_CANCELLED))
+        code = run_own_peer(&s, &x);
+    else
+        code = report_outcome(&s, err, &x);
     experiment_close(s.runner, "");
-    if (code == CLI_EXIT_OK && experiment_completed_count(&x) > 0)
+    if (!s.wants_own_peer && code == CLI_EXIT_OK && experiment_completed_count(&x) > 0)
         print_report(e, &x, true);
     else if (!s.wants_own_peer)
         print_partial_report(e, &x, true);
