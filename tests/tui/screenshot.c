@@ -84,11 +84,8 @@ static void put_dots(uint32_t dots, double x, double y, const char *fill)
                        x + (col + 0.5) * CELL_W / 2, y + (row + 0.5) * CELL_H / 4, fill);
 }
 
-/*
- * Draws lines, blocks and dots as shapes, since fonts leave gaps between them. A full block fills
- * its cell in a graph, but leaves a gap between the rows of a table.
- */
-static void put_shape(uint32_t c, int row, int col, int run, const char *fill, bool is_graph)
+/* Draws lines, blocks and dots as shapes, since fonts leave gaps between them. */
+static void put_shape(uint32_t c, int row, int col, int run, const char *fill)
 {
     static const struct {
         uint32_t c;
@@ -98,10 +95,8 @@ static void put_shape(uint32_t c, int row, int col, int run, const char *fill, b
                  {0x251c, 0.5, 1, 0, 1},   {0x2524, 0, 0.5, 0, 1}};
     const double x = MARGIN + col * CELL_W, y = MARGIN + row * CELL_H;
 
-    if (c > 0x2580 && c <= 0x2588 && is_graph)
+    if (c > 0x2580 && c <= 0x2588)
         put_rect(x, y + CELL_H * (0x2588 - c) / 8, run * CELL_W, CELL_H * (c - 0x2580) / 8, fill);
-    else if (c >= 0x2588 && c <= 0x258f)
-        put_rect(x, y + 3, run * CELL_W * (0x2590 - c) / 8, CELL_H - 6, fill);
     for (int i = 0; i < run && c == METER; i++)
         put_rect(x + i * CELL_W + 1, y + 3, CELL_W - 2, CELL_H - 6, fill);
     for (int i = 0; i < run && c >= BRAILLE; i++)
@@ -178,7 +173,7 @@ static void put_row(struct vt *v, int row)
                vt_cell(v, row, col + run).chars[0] == cell.chars[0])
             run++;
         if (is_shape(cell.chars[0]))
-            put_shape(cell.chars[0], row, col, run, l.fg, row > vt_find(v, "Cumulative time"));
+            put_shape(cell.chars[0], row, col, run, l.fg);
         else if (cell.chars[0] != 0 && cell.chars[0] != ' ')
             run = put_letters(v, row, col, &l);
     }
@@ -235,7 +230,7 @@ static bool is_midway(struct vt *v, void *arg)
         continue;
     for (int row = 0; row < ROWS; row++) {
         vt_row(v, row, line);
-        if (strstr(line, "%  peer") != NULL && strstr(line, "█") != NULL)
+        if (strstr(line, "%  peer") != NULL && strstr(line, "▇") != NULL)
             bars++;
     }
     return bars == HOLDERS && vt_find(v, "known, 4") >= 0 && vt_find(v, "200 OK") >= 0 &&

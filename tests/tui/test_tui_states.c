@@ -155,10 +155,11 @@ static double bytes_after(struct vt *v, const char *text)
 }
 
 /*
- * During a download, waits for a second in which the header has exactly the peers' rate. In others, it also counts an
- * index, or bytes that a downloader has received but not yet reported.
+ * Advances the clock by a second, unless the rates add up; returns true if they do. During a download, the header must
+ * have exactly the peers' rate. In some seconds, it also counts an index, or bytes that a downloader has received but
+ * not yet reported.
  */
-static bool do_rates_agree(struct vt *v, void *arg)
+static bool advance_until_rates_agree(struct vt *v, void *arg)
 {
     const double header = bytes_after(v, "↓ ");
     char cell[VT_LINE];
@@ -190,7 +191,7 @@ static bool do_transfers_agree(struct vt *v, void *arg)
         if (is_active && has_passed_active)
             return false;
         has_passed_active = !is_active;
-        if (vt_table_cell(v, y, "progress", cell) && strstr(cell, "█ done") != NULL)
+        if (vt_table_cell(v, y, "progress", cell) && strstr(cell, "▇ done") != NULL)
             done++;
     }
     return bytes_after(v, "└ ") == done;
@@ -218,7 +219,7 @@ static void check_peer(void)
     if (!state->has_no_server)
         miss(TAKER, "try: |RS not responding|RS error");
     v->has_stopped_clock = false;
-    vt_wait_for(v, "rates that add up", do_rates_agree, NULL);
+    vt_wait_for(v, "rates that add up", advance_until_rates_agree, NULL);
     vt_wait_for(v, "a summary that matches the rows", do_transfers_agree, NULL);
     check_frame(TAKER);
 }

@@ -52,7 +52,7 @@ struct glyphs {
     bool has_rich_glyphs;
     const char *ellipsis, *held, *wanted, *known, *mark;
     const char *busy, *idle;  /* the cells of a meter */
-    const char *bar[9];       /* eighths of a cell, empty to full */
+    const char *bar[9];       /* eighths, empty to full; a gap separates adjacent rows */
     const char *sparkline[8]; /* the bars of a sparkline, from low to high */
 };
 
