@@ -81,6 +81,7 @@ void program_address(struct vt *v, const char *variable)
     char *at = strstr(row, "127.0.0.1:");
 
     at[strcspn(at, " ")] = '\0';
+    v->port = (uint16_t)strtoul(strchr(at, ':') + 1, NULL, 10);
     assert_int_equal(setenv(variable, at, 1), 0);
 }
 

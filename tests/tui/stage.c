@@ -23,7 +23,6 @@ static const char *const names[STEERED_SCREENS] = {"RS", "holder", "taker", "oth
 static struct {
     struct vt vt;
     bool is_frozen;
-    uint16_t port;
     unsigned looks_due;
 } actors[STEERED_SCREENS];
 
@@ -214,7 +213,7 @@ static void start(enum actor actor, const char *options)
     vt_row(v, 0, text);
     const char *port = strstr(text, "port ");
     port = port != NULL ? port + strlen("port ") : text + strcspn(text, ":") + 1;
-    actors[actor].port = (uint16_t)strtoul(port, NULL, 10);
+    v->port = (uint16_t)strtoul(port, NULL, 10);
     if (actor == SERVER)
         program_address(v, "RS");
 }
@@ -229,7 +228,7 @@ static void end(size_t actor)
 
 struct addr stage_address(enum actor actor)
 {
-    return addr_ipv4(127, 0, 0, 1, actors[actor].port);
+    return addr_ipv4(127, 0, 0, 1, actors[actor].vt.port);
 }
 
 static char *ask(enum actor actor, const char *request)
@@ -306,7 +305,7 @@ static void take_step(struct stage_step s)
         steering->is_disk_full = true;
         break;
     case WALL:
-        steering->closed_port = actors[s.actor].port;
+        steering->closed_port = actors[s.actor].vt.port;
         break;
     case SHELL:
         assert_int_equal(system(s.text), 0); /* NOLINT(cert-env33-c) */

@@ -1,6 +1,7 @@
 /* See vt.h. One thread. */
 #include "../support/test.h"
 
+#include "../support/reserved_port.h"
 #include "vt.h"
 
 #include <fcntl.h>
@@ -173,6 +174,8 @@ void vt_stop(struct vt *v)
         tell(v);
         vt_wait_end(v);
     }
+    if (v->port != 0)
+        port_reserve(v->port);
     vterm_free(v->term);
     v->screen = NULL; /* no sanitizer sees into libvterm */
     munmap(v->shared, sizeof(*v->shared));

@@ -20,6 +20,7 @@ struct vt {
     bool real;              /* the program, not the model */
     bool has_stopped_clock; /* the screen cannot change merely because time passes */
     int rows, cols;
+    uint16_t port; /* where the program listens, if the test knows; vt_stop reserves it */
     VTerm *term;
     VTermScreen *screen;
     struct model_shared *shared;
