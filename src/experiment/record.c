@@ -91,8 +91,7 @@ static bool find_traced_message(struct slice *trace, bool is_sent, const struct 
 {
     while (next_traced_message(trace, m)) {
         if (m->is_sent == is_sent && (remote == NULL || slice_equal(m->remote, *remote)) &&
-            slice_starts_with(m->text, slice_of(start)) &&
-            memmem(m->text.p, m->text.n, part, strlen(part)) != NULL)
+            slice_starts_with(m->text, slice_of(start)) && slice_has_substring(m->text, part))
             return true;
     }
     return false;

@@ -42,6 +42,11 @@ bool slice_starts_with(struct slice s, struct slice prefix)
     return s.n >= prefix.n && slice_equal((struct slice){s.p, prefix.n}, prefix);
 }
 
+bool slice_has_substring(struct slice s, const char *text)
+{
+    return text[0] == '\0' || (s.n > 0 && memmem(s.p, s.n, text, strlen(text)) != NULL);
+}
+
 bool slice_strip_prefix(struct slice *s, struct slice prefix)
 {
     if (!slice_starts_with(*s, prefix))

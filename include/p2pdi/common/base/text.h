@@ -30,6 +30,7 @@ struct slice slice_of(const char *str);
 bool slice_equal(struct slice a, struct slice b);
 bool slice_equal_nocase(struct slice a, struct slice b); /* ASCII letters only */
 bool slice_starts_with(struct slice s, struct slice prefix);
+bool slice_has_substring(struct slice s, const char *text);
 /* Removes the prefix from *s. Returns false, leaving *s unchanged, if it does not match. */
 bool slice_strip_prefix(struct slice *s, struct slice prefix);
 /* Returns what follows the first n bytes; n <= s.n. */

@@ -68,11 +68,6 @@ bool sign_key_is_readable(const struct sign_key *key, struct problem *p)
     return false;
 }
 
-static bool slice_has_substring(struct slice s, const char *text)
-{
-    return memmem(s.p, s.n, text, strlen(text)) != NULL;
-}
-
 /*
  * Infers from the key file why ssh-keygen failed, since its exit status is the same for all causes.
  */
