@@ -48,8 +48,8 @@ static enum di_err submit(int fd, int (*sync_fn)(int fd), bool *is_unsure)
 bool disk_write_batch(int dir_fd, size_t count)
 {
     const enum disk_kind kind = count >= SYNC_ALL_MIN ? disk_kind(dir_fd, NULL) : DISK_FOREIGN;
-    /* On a stacked file system, syncfs only makes the later sync of each file cheaper. */
-    return kind < DISK_FOREIGN && system_sync_disk(dir_fd) == 0 && kind != DISK_STACKED;
+    /* A weak syncfs only makes the later sync of each file cheaper. */
+    return kind < DISK_FOREIGN && system_sync_disk(dir_fd) == 0 && kind != DISK_WEAK_SYNCFS;
 }
 
 /*

@@ -22,10 +22,10 @@ static const struct {
 } disks[] = {
     {0x0000ef53, DISK_LOCAL, "ext4"}, /* ext2 and ext3 have the same number */
     {0x58465342, DISK_LOCAL, "XFS"},          {0x9123683e, DISK_LOCAL, "Btrfs"},
-    {0xf2f52010, DISK_LOCAL, "F2FS"},         {0x2fc12fc1, DISK_LOCAL, "ZFS"},
+    {0xf2f52010, DISK_LOCAL, "F2FS"},         {0x2fc12fc1, DISK_WEAK_SYNCFS, "ZFS"},
     {0xca451a4e, DISK_LOCAL, "bcachefs"},     {0x3153464a, DISK_LOCAL, "JFS"},
     {0x52654973, DISK_LOCAL, "ReiserFS"},     {0x00003434, DISK_LOCAL, "NILFS"},
-    {0x24051905, DISK_LOCAL, "UBIFS"},        {0x794c7630, DISK_STACKED, "overlayfs"},
+    {0x24051905, DISK_LOCAL, "UBIFS"},        {0x794c7630, DISK_WEAK_SYNCFS, "overlayfs"},
     {0x73717368, DISK_LOCAL, "SquashFS"},     {0xe0f5e1e2, DISK_LOCAL, "EROFS"},
     {0x00009660, DISK_LOCAL, "ISO 9660"},     {0x01021994, DISK_MEMORY, "tmpfs"},
     {0x858458f6, DISK_MEMORY, "ramfs"},       {0x00004d44, DISK_SIMPLE, "vfat"},

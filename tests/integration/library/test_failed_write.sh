@@ -21,7 +21,7 @@ lacks() {
 }
 
 offering b {8600..8639}
-for disk in ext4 overlay denied; do
+for disk in ext4 overlay zfs denied; do
     update=(update --from b.rfcs --share "$disk.updated" --search=no)
     on_disk $disk expect 6 update "${update[@]}"
     has update.err 'rfc8605.txt was rejected: it cannot be stored' 'rfc8635.txt was rejected'
@@ -37,11 +37,14 @@ for disk in ext4 overlay denied; do
     diff -x '.*' b.rfcs "$disk.got"
 done
 
-echo 'a mirror reports the failure'
-on_disk ext4 start m mirror --json --rs "$rs" --listen 127.0.0.1:0 --share m.rfcs --state "$work/m.state"
+echo 'a mirror reports the failure, and stores only the other files'
+has_the_others() { (($(compgen -G 'm.rfcs/rfc86?[!5].txt' | wc -l) == 36)); }
+on_disk 'ext4 always' start m mirror --json --rs "$rs" --listen 127.0.0.1:0 --share m.rfcs --state "$work/m.state"
 until event m failed && [[ $(field rfc) == 8635 ]]; do :; done
+eventually has_the_others
 kill "${pid[m]}"
 ended m 143
+lacks m.rfcs 86{0..3}5
 
 echo 'an update reads a file again if the kernel may have forgotten its error'
 [[ ${SYSTEM-} != posix ]] || exit 0 # this disk fails in syncfs

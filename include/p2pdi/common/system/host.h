@@ -42,9 +42,13 @@ extern char **environ;
 
 enum disk_kind {
     DISK_LOCAL,
-    DISK_STACKED, /* local, but only fsync and fdatasync report a failed write (overlayfs) */
-    DISK_MEMORY,  /* lost when the machine restarts (tmpfs) */
-    DISK_SIMPLE,  /* no owners, modes or stable inode numbers (vfat, exFAT) */
+    /*
+     * Local, but only fsync and fdatasync are sure to report a failed write. That is so on
+     * overlayfs, and on older versions of ZFS with a suspended pool (openzfs/zfs#17416).
+     */
+    DISK_WEAK_SYNCFS,
+    DISK_MEMORY, /* lost when the machine restarts (tmpfs) */
+    DISK_SIMPLE, /* no owners, modes or stable inode numbers (vfat, exFAT) */
     /*
      * Another program or machine manages the files (FUSE, 9p). inotify misses changes made there,
      * and syncfs may do nothing. Unknown file systems also count as foreign.

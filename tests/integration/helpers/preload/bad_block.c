@@ -5,6 +5,8 @@
  * the file itself fails. $BAD_DISK may contain these words:
  *
  *   overlay   The disk is overlayfs, where sync_file_range does nothing.
+ *   zfs       The disk is ZFS, where sync_file_range does nothing either.
+ *   always    Every copy of such an RFC fails, not only the first.
  *   denied    A sandbox forbids sync_file_range.
  *   evicted   The kernel has evicted the closed file $BAD_FILE, and its error with it. The file's
  *             first byte is wrong, and only syncfs reports a failure, except on overlayfs.
@@ -23,6 +25,7 @@
 
 #define EXT4_MAGIC 0xef53
 #define OVERLAY_MAGIC 0x794c7630
+#define ZFS_MAGIC 0x2fc12fc1
 
 static bool is_disk(const char *word)
 {
@@ -44,7 +47,9 @@ static int report_error(int fd)
     if (is_disk("evicted") || readlink(path, target, sizeof target - 1) < 0)
         return 0;
     const char *name = strstr(target, "rfc86");
-    if (name == NULL || name[6] != '5' || atomic_exchange(&is_reported[name[5] - '0'], true))
+    if (name == NULL || name[6] != '5')
+        return 0;
+    if (atomic_exchange(&is_reported[name[5] - '0'], true) && !is_disk("always"))
         return 0;
     return fail_with(EIO);
 }
@@ -65,7 +70,7 @@ int sync_file_range(int fd, off64_t offset, off64_t count, unsigned flags)
     if (is_disk("denied"))
         return fail_with(EPERM);
     const bool waits = (flags & (SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER)) != 0;
-    return waits && !is_disk("overlay") ? report_error(fd) : 0;
+    return waits && !is_disk("overlay") && !is_disk("zfs") ? report_error(fd) : 0;
 }
 
 int syncfs(int fd)
@@ -83,6 +88,10 @@ int syncfs(int fd)
 int fstatfs(int fildes, struct statfs *buf)
 {
     (void)fildes;
-    *buf = (struct statfs){.f_type = is_disk("overlay") ? OVERLAY_MAGIC : EXT4_MAGIC};
+    *buf = (struct statfs){.f_type = EXT4_MAGIC};
+    if (is_disk("overlay"))
+        buf->f_type = OVERLAY_MAGIC;
+    if (is_disk("zfs"))
+        buf->f_type = ZFS_MAGIC;
     return 0;
 }
