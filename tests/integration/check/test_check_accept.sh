@@ -15,9 +15,10 @@ has marked.err 'citations: 2,' 'accepted: 2, findings: 0'
 
 printf '%s\r' 'RFC 10 p2pdi: ignore' '' 'RFC 10' >classic
 printf '%s\r\r\n' '// p2pdi: ignore' 'RFC 10' 'RFC 10' >doubled
-expect 7 ends check classic doubled "${own[@]}"
-[[ $(cut -d: -f1,2 ends.log | xargs) == 'classic:3 doubled:3' ]] || fail 'a CR changes what a mark accepts'
-rm classic doubled
+printf '%s\r\n' $'"RFC 10\r" // p2pdi: ignore' '' 'RFC 10' >stray
+expect 7 ends check classic doubled stray "${own[@]}"
+[[ $(cut -d: -f1,2 ends.log | xargs) == 'classic:3 doubled:3 stray:3' ]] || fail 'a CR changes what a mark accepts'
+rm classic doubled stray
 
 odd=$'src/RFC 10 %#"\e\xff\n:.c'
 echo 'RFC 10' >"$odd"

@@ -4,6 +4,7 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
+#include <stddef.h>
 #include <string.h>
 
 #define BINARY_NUL_RUN 8 /* this many consecutive NULs mark a file as binary, even in UTF-32 */
@@ -59,9 +60,15 @@ static void append_without_nuls(struct slice s, struct buf *out)
     }
 }
 
-/* A CR that no LF follows ends a line, as it does for a compiler. */
+/* Converts CR line ends. Among mostly LFs, a CR is stray: git and SARIF count no line for it. */
 static void convert_lone_crs(char *s)
 {
+    ptrdiff_t surplus = 0;
+
+    for (const char *at = s; (at = strpbrk(at, "\r\n")) != NULL; at++)
+        surplus += *at == '\n' ? -1 : at[1] != '\n';
+    if (surplus <= 0)
+        return;
     for (size_t n; (s = strchr(s, '\r')) != NULL; s += n) {
         n = strspn(s, "\r");
         if (s[n] != '\n')
