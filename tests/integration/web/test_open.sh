@@ -2,6 +2,8 @@
 # `p2pdi open` hands the right page to the browser: that of a running peer, or one that it serves itself.
 # shellcheck source=tests/integration/helpers/lib.sh
 source "$(dirname "$0")/../helpers/lib.sh"
+# shellcheck source=tests/integration/helpers/lib_mcp.sh
+source "$(dirname "$0")/../helpers/lib_mcp.sh"
 
 # These note their arguments, one a line.
 mkdir bin
@@ -54,3 +56,16 @@ expect 0 shown open "${mine[@]}"
 has shown.err 'open the address manually'
 kill -TERM "${pid[open]}"
 ended open 143
+
+# A search that finds nothing while the index is being built says so.
+stall_searches --share a.rfcs
+start early open --share a.rfcs --state "$work/stalled"
+next_line early || fail 'open shows no address'
+[[ $(status_of "${line}search?q=document") == 200 ]] || fail "$line has no search"
+has page.log 'No RFCs found yet' 'try again shortly'
+
+# It begins with the index before any page is requested, even if no time passes.
+with_stopped_clock start prompt open --share a.rfcs --state "$work/prompt.state"
+eventually compgen -G 'prompt.state/library-*/search.db' >/dev/null
+kill -KILL "${pid[prompt]}"
+ended prompt 137
