@@ -112,6 +112,7 @@ TEST(a_holder_is_asked_again_after_its_restart)
         open_reader(&reader);
         program_quit(&holder);
         follow(&reader, "\t" ENTER, LOST);
+        vt_assert(&reader, vt_find(&reader, "no response from") < 0); /* it has left */
         start_peer(&holder, "holder", options[i]);
         follow(&reader, ENTER, FOUND);
         program_quit(&reader);

@@ -169,23 +169,25 @@ void lookup_session_end_wait(struct lookup_session *q)
     q->is_waiting = q->is_wait_cancelled = false;
 }
 
-void lookup_session_name_silent_peers(const struct lookup_session *q, struct buf *names)
-{
-    char name[ADDR_TEXT_SIZE];
-    for (size_t i = 0; lookup_next_unresponsive(q->lookup, &i, name); i++)
-        buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
-    for (size_t i = 0; i < q->silent_peers.count; i++) {
-        addr_format(&q->silent_peers.rows[i].addr, name);
-        buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
-    }
-}
-
 static const struct wire_peer_row *find_row(const struct peer_table *t, const struct addr *addr)
 {
     for (size_t i = t->count; i > 0; i--) /* the last row of an address is the newest */
         if (addr_equal(&t->rows[i - 1].addr, addr))
             return &t->rows[i - 1];
     return NULL;
+}
+
+void lookup_session_name_silent_peers(const struct lookup_session *q, struct buf *names)
+{
+    char name[ADDR_TEXT_SIZE];
+    for (size_t i = 0; lookup_next_unresponsive(q->lookup, &i, name); i++)
+        if (find_row(&q->listed_peers, &q->peers.rows[i].addr) != NULL)
+            buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+    for (size_t i = 0; i < q->silent_peers.count; i++) {
+        addr_format(&q->silent_peers.rows[i].addr, name);
+        if (find_row(&q->listed_peers, &q->silent_peers.rows[i].addr) != NULL)
+            buf_printf(names, "%s%s", names->len > 0 ? ", " : "", name);
+    }
 }
 
 static bool has_registration(const struct peer_table *t, const struct wire_peer_row *row)
@@ -221,16 +223,16 @@ bool lookup_session_renew_peers(struct lookup_session *q)
                                           .is_cancelled = is_cancelled,
                                           .cancelled_arg = q,
                                           .resolved_servers = &q->resolved_servers};
-    struct peer_table listed = {0}, fresh = {0};
+    struct peer_table *listed = &q->listed_peers, fresh = {0};
     struct lookup *old = q->lookup;
     if (is_cancelled(q) || options_flag(q->context->options, OPT_CLASSIC))
         return false;
-    (void)active_peers_fetch(q->context, q->events, &request, &listed, &(struct problem){0});
-    for (size_t i = 0; i < listed.count; i++)
-        if (!has_registration(&q->peers, &listed.rows[i]) &&
-            !has_registration(&q->silent_peers, &listed.rows[i]))
-            (void)peer_table_add(&fresh, &listed.rows[i]);
-    peer_table_fini(&listed);
+    peer_table_fini(listed);
+    (void)active_peers_fetch(q->context, q->events, &request, listed, &(struct problem){0});
+    for (size_t i = 0; i < listed->count; i++)
+        if (!has_registration(&q->peers, &listed->rows[i]) &&
+            !has_registration(&q->silent_peers, &listed->rows[i]))
+            (void)peer_table_add(&fresh, &listed->rows[i]);
     if (fresh.count == 0 || create_lookup(q) != DI_OK) {
         peer_table_fini(&fresh);
         return false;
@@ -280,6 +282,7 @@ enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
     lookup_free(q.lookup);
     peer_table_fini(&q.peers);
     peer_table_fini(&q.silent_peers);
+    peer_table_fini(&q.listed_peers);
     buf_fini(&q.pending_warnings);
     if (err != DI_OK && !is_interrupted())
         return signals_exit_or(report_lookup_error(&q, err));

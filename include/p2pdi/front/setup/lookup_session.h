@@ -43,6 +43,7 @@ struct lookup_session {
     struct resolved_servers resolved_servers;
 
     struct peer_table silent_peers; /* taken out of `peers` by lookup_session_renew_peers */
+    struct peer_table listed_peers; /* what the servers last sent to lookup_session_renew_peers */
     bool has_failed_server;         /* the server refused the request or did not respond */
     bool is_standalone;             /* no server is configured or running locally */
     bool has_local_texts;           /* a local library contains RFC texts */
@@ -59,7 +60,7 @@ struct lookup_session {
 enum cli_exit lookup_session_run(struct cmd_context *w, struct events *e,
                                  enum di_err (*run)(struct lookup_session *q, void *arg),
                                  void *arg);
-/* Appends the addresses of the peers that the lookups skip because they have not responded. */
+/* Appends the addresses of the peers that have not responded, but that a server still lists. */
 void lookup_session_name_silent_peers(const struct lookup_session *q, struct buf *names);
 /* Replaces q->lookup with one that is not cancelled, and that asks the silent peers again. */
 void lookup_session_reset(struct lookup_session *q);
