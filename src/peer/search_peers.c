@@ -13,6 +13,7 @@
 #include "p2pdi/common/base/clock.h"
 #include "p2pdi/common/base/log.h"
 #include "p2pdi/common/net/keys.h"
+#include "p2pdi/peer/catalog/select.h"
 
 #include <stdlib.h>
 
@@ -67,6 +68,8 @@ static bool add_if_silent(void *arg, const struct wire_peer_row *row)
 static bool visit_until_stranded(void *arg, const struct rfc_entry *e)
 {
     struct stranded_search *s = arg;
+    if (select_is_refused(e))
+        return true;
     if (e->rfc != s->rfc && s->is_stranded)
         return false;
     if (e->rfc != s->rfc || s->is_stranded)
@@ -75,13 +78,13 @@ static bool visit_until_stranded(void *arg, const struct rfc_entry *e)
     return true;
 }
 
-/* Is there an RFC that only silent neighbours hold? */
+/* Is there an RFC that only silent neighbours hold? The catalog cannot tell for a second library. */
 static bool has_stranded_rfc(struct peer *p)
 {
     struct stranded_search s = {.neighbours = p->neighbours};
     struct catalog_counts n;
     catalog_count(p->catalog, &n);
-    if (n.document_count > n.held_count)
+    if (n.document_count > n.held_count && p->env.cfg.second_library == NULL)
         neighbours_walk(p->neighbours, add_if_silent, &s);
     if (s.silent_count > 0)
         catalog_walk(p->catalog, RFC_SCOPE_ALL, NULL, visit_until_stranded, &s);

@@ -140,14 +140,9 @@ static enum di_err read_local_text(const struct render_context *source, uint32_t
 static enum di_err find_text(const struct render_context *source, struct rendered_page *out)
 {
     struct lookup_rfc *doc = source->doc;
-    enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
+    const enum di_err err = read_local_text(source, doc->rfc, &doc->text, out);
     doc->shown_text = doc->text;
-    if (err == DI_OK && doc->text == NULL)
-        err = lookup_open(source->lookup, LOOKUP_TEXT, doc);
-    /* A failed download leaves no warning, whereas a request for metadata finds the silent peers. */
-    if (err == DI_OK && doc->text == NULL)
-        err = lookup_open(source->lookup, LOOKUP_INFO, doc);
-    return err;
+    return err != DI_OK || doc->text != NULL ? err : lookup_open(source->lookup, LOOKUP_TEXT, doc);
 }
 
 /* ---- the page -------------------------------------------------------------------------------- */

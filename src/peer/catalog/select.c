@@ -382,6 +382,11 @@ static bool collect_offer(void *arg, const struct rfc_entry *e)
     return true;
 }
 
+bool select_is_refused(const struct rfc_entry *e)
+{
+    return !e->is_own && !trust_allows(e->rfc, &e->sha256);
+}
+
 enum di_err select_offers(struct catalog *c, const struct rfc_numbers *rfcs, struct holding **out,
                           size_t *count)
 {

@@ -21,6 +21,8 @@ struct holding {
     bool is_newly_acquired; /* the holder acquired the document since we last queried it */
 };
 struct holding holding_from_entry(const struct rfc_entry *e);
+/* Is this another peer's offer that the signed list does not allow? */
+bool select_is_refused(const struct rfc_entry *e);
 
 struct get_snapshot;
 
