@@ -207,6 +207,16 @@ cmp {../holder.,}rfcs/rfc21.txt
 [[ ! -e rfcs/rfc8603.txt ]] || fail 'a download hides the proposal'
 has rfcs/rfc8604.txt zeppelins
 ended a 0
+
+echo 'but a mirror does not claim to have the signed RFC'
+rm rfcs/rfc08603.txt rfcs/rfc8604.txt
+start mirror mirror --rs "$rs" --listen 127.0.0.1:0 --search=no --trust "$signer"
+says mirror.err 'the mirror has everything in the signed list'
+proposal rfcs/rfc8604.txt none
+says mirror.err 'is still missing 1 RFC (8604) from the signed list'
+has rfcs/rfc8604.txt zeppelins
+kill -TERM "${pid[mirror]}"
+ended mirror 143
 cd ..
 
 echo 'the second library is guarded too'
