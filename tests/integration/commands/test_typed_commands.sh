@@ -56,8 +56,7 @@ start_peer c
 c=$at
 offer c 1
 kill -KILL "${pid[c]}"
-wait "${pid[c]}" || true # until then its port still accepts connections
-unset 'pid[c]'
+ended c 137
 expect 1 silent get all "${asked[@]}"
 has silent.err "no response from $c (connection refused)" 'some RFCs may be missing as a result'
 expect 1 told get all -v "${asked[@]}"

@@ -58,7 +58,7 @@ start_peer witness
 say witness 'pquery; rfcquery'
 event witness index
 kill -KILL "${pid[gone]}"
-wait "${pid[gone]}" || true
+ended gone 137
 list "${ports[@]:0:64}" "${at#*:}" "$gone"
 expect 0 queried peer -c 'pquery; rfcquery; index 8610' "${own[@]}" </dev/null
 has queried.log 'The Test Document Number 8610'
