@@ -33,7 +33,7 @@ has_not alone.log update
 start page open --json Section 2 of RFC 8601
 event page page
 url=$(field url)
-[[ $url == */read/8601#section-2 ]] || fail "open leads to $url"
+[[ $url == *'/read/8601?section=2#section-2' ]] || fail "open leads to $url"
 shows "$url" 'A wick is trimmed'
 shows "${url%/read/*}/search?q=wick" read/8601
 [[ ! -e rfcs ]] || fail 'a library was made'
