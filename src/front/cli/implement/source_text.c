@@ -4,7 +4,6 @@
 #include "p2pdi/common/base/text_file.h"
 #include "p2pdi/rfc/metadata/content_check.h"
 
-#include <stddef.h>
 #include <string.h>
 
 #define BINARY_NUL_RUN 8 /* this many consecutive NULs mark a file as binary, even in UTF-32 */
@@ -60,15 +59,21 @@ static void append_without_nuls(struct slice s, struct buf *out)
     }
 }
 
-/* Converts CR line ends. Among mostly LFs, a CR is stray: git and SARIF count no line for it. */
+/* Do the lines end with CR? Among mostly LFs, a CR is stray: git and SARIF count no line for it. */
+static bool has_cr_line_ends(const char *s)
+{
+    size_t lone_crs = 0, lfs = 0;
+
+    for (const char *at = s; (at = strchr(at, '\r')) != NULL; at++)
+        if (at[1] != '\n')
+            lone_crs++;
+    for (const char *at = s; lfs < lone_crs && (at = strchr(at, '\n')) != NULL; at++)
+        lfs++;
+    return lone_crs > lfs;
+}
+
 static void convert_lone_crs(char *s)
 {
-    ptrdiff_t surplus = 0;
-
-    for (const char *at = s; (at = strpbrk(at, "\r\n")) != NULL; at++)
-        surplus += *at == '\n' ? -1 : at[1] != '\n';
-    if (surplus <= 0)
-        return;
     for (size_t n; (s = strchr(s, '\r')) != NULL; s += n) {
         n = strspn(s, "\r");
         if (s[n] != '\n')
@@ -86,7 +91,7 @@ const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch)
         append_without_nuls(buf_slice(bytes), text);
     }
     buf_append_char(text, '\0');
-    if (buf_status(text) == DI_OK)
+    if (buf_status(text) == DI_OK && has_cr_line_ends(buf_bytes(text)))
         convert_lone_crs(text->data + text->start);
     return text;
 }

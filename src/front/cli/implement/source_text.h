@@ -8,8 +8,8 @@
 /* Do these leading bytes belong to a binary file, such as an image or an archive? */
 bool source_is_binary(struct slice s);
 /*
- * Converts `bytes` to a NUL-terminated text without embedded NULs, in which each line ends with LF
- * or CRLF. Returns the buffer that holds the result: `bytes` or `scratch`.
+ * Converts `bytes` to a NUL-terminated text without embedded NULs, and CR line ends to LF.
+ * Returns the buffer that holds the result: `bytes` or `scratch`.
  */
 const struct buf *source_text_decode(struct buf *bytes, struct buf *scratch);
 
