@@ -242,13 +242,25 @@ static struct slice spell_out_umlauts(struct slice text, char out[USER_TEXT_PLAI
     return slice_of(out);
 }
 
+static bool is_ascii(struct slice text)
+{
+    for (size_t i = 0; i < text.n; i++)
+        if ((unsigned char)text.p[i] >= 0x80)
+            return false;
+    return true;
+}
+
 bool pattern_matches_author(struct slice name, const char *authors)
 {
+    const struct slice all = slice_of(authors);
     char long_name[USER_TEXT_PLAIN_SIZE], long_authors[USER_TEXT_PLAIN_SIZE];
 
-    return is_among_authors(name, slice_of(authors)) ||
-           is_among_authors(spell_out_umlauts(name, long_name),
-                            spell_out_umlauts(slice_of(authors), long_authors));
+    if (is_among_authors(name, all))
+        return true;
+    if (is_ascii(name) && is_ascii(all)) /* no other spelling */
+        return false;
+    return is_among_authors(spell_out_umlauts(name, long_name),
+                            spell_out_umlauts(all, long_authors));
 }
 
 struct slice pattern_from_argument(struct slice typed)
