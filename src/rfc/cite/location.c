@@ -157,10 +157,12 @@ static bool parse_url(struct slice text, struct rfc_location *out)
 
     const struct slice host = slice_split(text, '/', &path);
 
-    path = slice_split(slice_after(text, host.n), '?', &query);
-    /* Neither the file "rfcs/2024.pdf" nor "example.org/doc/7" names an RFC. */
+    text = slice_after(text, host.n);
+    path = slice_split(text, '?', &query);
+    /* The file "rfcs/2024.pdf" names no RFC, and "rfc.example.org/7" is another project's. */
     if (host.n < 3 || memchr(host.p, '.', host.n) == NULL ||
-        memmem(text.p, text.n, "rfc", 3) == NULL || !rfc_address_parse(path, query, &address))
+        !rfc_address_parse(path, query, &address) ||
+        (address.series == RFC_SERIES_NONE && !slice_has_substring(text, "rfc")))
         return false;
     out->series = address.series;
     if (address.series == RFC_SERIES_NONE)

@@ -74,7 +74,8 @@ TEST(words_behind_a_number_may_be_a_title_or_a_search)
                                          "all",
                                          "section 8.3 of the manual",
                                          "rfcs/2024.pdf",
-                                         "https://example.org/doc/7"};
+                                         "https://example.org/doc/7",
+                                         "https://rfc.example.org/7"};
     struct rfc_location place;
 
     for (size_t i = 0; i < sizeof(doubtful) / sizeof(doubtful[0]); i++) {
