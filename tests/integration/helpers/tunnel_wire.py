@@ -160,7 +160,8 @@ class Server:
         self.listener = socket.create_server(("127.0.0.1", 7000))
         kept.append(self.listener)
         peer.stdin.write(b"wait rfcs %d\nregister\n" % len(list(Path("rfcs").glob("rfc*.txt"))))
-        self.answer("REGISTER", Cookie=5, Peer=1, Reachable="yes")
+        # Without Reachable, the peer does not report its library, which it could do between any two steps.
+        self.answer("REGISTER", Cookie=5, Peer=1)
         self.tether = self.answer("KEEP-ALIVE")
 
     def next_head(self):
