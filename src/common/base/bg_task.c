@@ -5,6 +5,8 @@
 #include "p2pdi/common/base/heap.h"
 #include "p2pdi/common/system/system.h"
 
+#include <stdlib.h>
+
 #define DEBOUNCE_US (2 * CLOCK_US_PER_S)
 #define YIELD_US (250 * CLOCK_US_PER_MS)
 #define NICE 19
@@ -17,7 +19,9 @@ static void task_thread(void *arg)
 {
     struct bg_task *c = arg;
     unsigned postponed_s = 0;
-    host_lower_thread_priority(NICE);
+    /* Beside other tests, a thread with this priority would get almost no processor time. */
+    if (getenv("P2PDI_KEEP_PRIORITY") == NULL)
+        host_lower_thread_priority(NICE);
     lock_acquire(&c->lock);
     while (!atomic_load(&c->should_stop)) {
         if (c->due_at_us == NEVER) {
